@@ -69,6 +69,12 @@ async function vmOf(site: Site, name: string): Promise<Vm> {
 
 const ON_NODES = casesOf('hypervisor', [
   {
+    raises: ['guest-reveals-secret vm/leaky'],
+    values: { OPTIONS: '--environment TZ=UTC' },
+    make: [`vm define leaky ${CONTAINER} --environment DB_PASSWORD=x1 --accept reveals:leaky`],
+    ends: true
+  },
+  {
     raises: ['guest-fails vm/crash'],
     values: { OPTIONS: '--command ["/bin/busybox","sleep","1d"]' },
     make: [`vm define crash ${CONTAINER} --hint a --command ["/bin/missing"]`, 'vm start crash --detach']
@@ -278,6 +284,12 @@ const DEPLOYER = casesOf('deployer', [
     raises: ['release-failed app/blog'],
     make: ['apply -f bad-blog.yaml --detach'],
     options: { apply: '-f blog.yaml' },
+    ends: true
+  },
+  {
+    raises: ['app-reveals-secret app/leaky'],
+    make: ['apply -f leaky.yaml --accept reveals:leaky/web'],
+    options: { apply: '-f tight.yaml' },
     ends: true
   },
   {

@@ -42,6 +42,11 @@ volumes:
 `,
   'blog.yaml': `name: blog\nservices:\n  web: { ${SERVICE}, ${onNode('web')} }\n`,
   'bad-blog.yaml': `name: blog\nservices:\n  web: { ${SERVICE}, ${onNode('web')}, command: [/bin/busybox, "false"] }\n`,
+  'leaky.yaml': `name: leaky
+services:
+  web: { ${SERVICE}, ${onNode('web')}, healthcheck: { test: [CMD, /bin/busybox, echo, --password=x1], interval: 1s } }
+`,
+  'tight.yaml': `name: leaky\nservices:\n  web: { ${SERVICE}, ${onNode('web')} }\n`,
   'stuck.yaml': `name: stuck
 services:
   migrate: { ${SERVICE}, ${onNode('web')} }

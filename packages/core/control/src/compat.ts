@@ -71,7 +71,8 @@ const NEW_CAPABILITIES = [
   },
   { name: 'keeping what services write outside volumes', since: '0.1.9', capabilities: ['hypervisor.kept-writes/1'] },
   { name: 'tearing down the node of a machine', since: PREPARATION_SINCE, capabilities: ['fleet.teardown/1'] },
-  { name: 'new backup folders for a new key', since: '0.1.9', capabilities: ['backup.rotated-folders/1'] }
+  { name: 'new backup folders for a new key', since: '0.1.9', capabilities: ['backup.rotated-folders/1'] },
+  { name: 'storing commands as secrets', since: '0.1.9', capabilities: ['deployer.private-programs/1'] }
 ]
 
 const performsAny =

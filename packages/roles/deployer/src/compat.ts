@@ -19,9 +19,13 @@ import {
   newResourceOptions,
   type Plan,
   PRESENT_MEMORY,
+  PRIVATE_PROGRAMS,
   PROTECTED_VOLUMES,
+  type PrivatePart,
+  programReferences,
   RELEASE_SNAPSHOT_SUPPORT,
   REPLICAS_FEATURE,
+  type ReleaseTemplates,
   ROUTE_ACCESS,
   RULE_OWNERS,
   RUNTIME_OPTIONS,
@@ -30,7 +34,9 @@ import {
   SHARED_DISKS,
   STORED_VARIABLES,
   TRANSIENT_MEMORY,
+  usesVariables,
   withoutAppArmor,
+  withoutPrograms,
   withoutUpdateOrder
 } from '@hivemind/contracts'
 import { HOST_PATH_HOMES } from './kinds.ts'
@@ -179,6 +185,33 @@ export const recordsHomes = capability(HOST_PATH_HOMES)
 /** Nor can it read a revision whose mounts have `x-hivemind` keys. */
 export const mountKeysProblem = (spec: ServiceSpec, view: View): string | null =>
   supportsKeptWrites(view) ? null : mountOptionsProblem(spec)
+
+/** Nor a private part that has programs. */
+export const privateProgramsProblem = ({ programs }: PrivatePart, view: View): string | null =>
+  programs === undefined || capability(PRIVATE_PROGRAMS)(view)
+    ? null
+    : 'release 0.1.8 cannot store a command as a secret; upgrade all nodes, and run: hivemind upgrade finish'
+
+/**
+ * Release 0.1.8 recorded no templates of programs. Theirs count as a change only if they use a stored variable, so
+ * that applying an unchanged file after the upgrade changes nothing.
+ */
+export function comparableTemplates(
+  templates: ReleaseTemplates,
+  present: ReleaseTemplates,
+  stored: ReadonlySet<string>
+): ReleaseTemplates {
+  const references = Object.values(templates).flatMap(one =>
+    Object.values(one.programs ?? {}).flatMap(programReferences)
+  )
+  if (Object.values(present).some(one => one.programs) || references.some(({ name }) => stored.has(name)))
+    return templates
+  return Object.fromEntries(
+    Object.entries(templates)
+      .map(([service, own]) => [service, withoutPrograms(own), own] as const)
+      .flatMap(([service, former, own]) => (own.programs && !usesVariables(former) ? [] : [[service, former]]))
+  )
+}
 
 /** Release 0.1.4 has no records of access rules, and cannot read a revision whose routes have `auth`. */
 export const supportsRouteAccess = capability(ROUTE_ACCESS)

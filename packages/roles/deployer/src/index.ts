@@ -10,6 +10,7 @@ import {
   type DeclaredImpact,
   GUEST_KINDS,
   JOBS,
+  PRIVATE_PROGRAMS,
   RELEASE_SNAPSHOT_SUPPORT,
   REPLICA_SECRET_FIELD,
   ROUTE_ACCESS,
@@ -48,7 +49,15 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler(), u
     holders: 'one',
     degraded: 'stop',
     stallMs: 300_000,
-    performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES, RULE_OWNERS, HOST_PATH_HOMES],
+    performs: [
+      JOBS,
+      ROUTE_ACCESS,
+      RELEASE_SNAPSHOT_SUPPORT.orders,
+      STORED_VARIABLES,
+      RULE_OWNERS,
+      HOST_PATH_HOMES,
+      PRIVATE_PROGRAMS
+    ],
     watches: {
       members: true,
       feeds: READ_TOPICS,

@@ -117,6 +117,21 @@ export const problemTypes = {
     remedy: ({ app, service }) => [step('Start it: ', hivemind`app start ${app} ${service}`)]
   }),
 
+  'app-reveals-secret': defineProblem({
+    about: ['app'],
+    severity: 'warning',
+    meaning:
+      'The command, entry point, health check or route of a service contains what looks like a secret, which ' +
+      '[stays in the log](../how-to/secrets.md#if-a-password-got-into-the-log).',
+    advice: 'Change that secret, and pass the new one in a variable.',
+    cause: ({ keys }: OfService & { keys: readonly string[] }) =>
+      `every viewer can read what looks like a secret in its ${keys.join(' and ')}, and the log cannot be erased`,
+    remedy: () => [
+      step('Change that secret, and give the Compose file a variable in its place.'),
+      step('Set the new value in .env or as a stored variable, and run: ', hivemind`apply`)
+    ]
+  }),
+
   'data-unkept': defineProblem({
     about: ['app'],
     severity: 'warning',

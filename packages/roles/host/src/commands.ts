@@ -1,16 +1,29 @@
 /** The asks behind `hivemind service`, whose commands run in the client. */
-import { closedRangeOf } from '@hivemind/contracts'
-import { type Ask, type AskContext, defineAsk } from '@hivemind/role'
+import { closedRangeOf, findNewSecrets } from '@hivemind/contracts'
+import { type Ask, type AskContext, defineAsk, type Loss } from '@hivemind/role'
 import * as z from 'zod'
 import { IDS_PENDING, type View } from './compat.ts'
-import { droppedParts, fullName, listInput, selectServices, service } from './service.ts'
+import { droppedParts, fullName, listInput, type Service, selectServices, service } from './service.ts'
 import type { RegistryHolder } from './service-registry.ts'
+
+/** Every viewer can list the checks of a node. The secrets that a check has already are no further loss. */
+function secretLosses(wanted: Service, present: Service | undefined): Loss[] {
+  if (findNewSecrets(wanted.check, present?.check).length === 0) return []
+  const name = fullName(wanted)
+  const remedy =
+    'A check cannot use a stored secret. Check a URL that needs none, or run a script that reads it from a file.'
+  return [
+    { kind: 'reveals', name, text: `shows every viewer what looks like a secret, in the check of ${name}`, remedy }
+  ]
+}
 
 export const asksOf = (holder: RegistryHolder): Readonly<Record<string, Ask<unknown, View>>> => ({
   register: defineAsk(
     service,
-    async (wanted, { view }: AskContext<unknown, View>) => {
+    async (wanted, { view, requireAccepted }: AskContext<unknown, View>) => {
       if (wanted.id !== undefined && !view.supportsIds) throw new Error(IDS_PENDING)
+      const present = holder.registry.list().find(one => fullName(one.service) === fullName(wanted))
+      requireAccepted(secretLosses(wanted, present?.service))
       const before = await holder.registry.register(wanted)
       if (before === undefined) return { service: wanted, replaced: false, dropped: [] }
       const former = { port: before.port, ...(before.address !== undefined && { address: before.address }) }

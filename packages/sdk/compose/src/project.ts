@@ -1,5 +1,5 @@
 /** What reading the Compose files of a project gives. */
-import type { PrivatePart, Safeguards, ServiceDraft, ServiceTemplates } from '@hivemind/contracts'
+import type { PrivatePart, RevealedVariable, Safeguards, ServiceDraft, ServiceTemplates } from '@hivemind/contracts'
 import type { Remark } from './remarks.ts'
 
 export interface ReadOptions {
@@ -90,6 +90,8 @@ export interface ProjectService {
   readonly templates?: ServiceTemplates
   /** Whether the stored variables stand in for a `.env` that its `env_file` requires. */
   readonly lacksDotEnv?: boolean
+  /** The secret variables that go into its spec. */
+  readonly revealed?: readonly RevealedVariable[]
 }
 
 export interface Project extends Readonly<Omit<Safeguards, 'empty'>> {

@@ -177,12 +177,11 @@ const NOTES: ReadonlyArray<readonly [string, RegExp]> = [
   ['deploy:\n  resources:\n    reservations: { memory: 1g }', /:6: .*reservations.memory: not used/],
   ['environment: { V: 1.10 }', /environment.V: YAML reformats this value/],
   ['environment: [A=$UNSET]', /:4: the variable UNSET is not set/],
-  ['command: redis --requirepass ${PASSWORD}', /every viewer .* PASSWORD/],
   ['volumes: [/run/docker.sock:/run/docker.sock]', /only an admin .* a node that has Docker/]
 ]
 for (const [keys, note] of NOTES) {
   t.test(`${JSON.stringify(keys)} gets a note`, async t => {
-    t.match(notesOf(read(web(keys), { environment: { PASSWORD: 'x' } })), note)
+    t.match(notesOf(read(web(keys))), note)
   })
 }
 

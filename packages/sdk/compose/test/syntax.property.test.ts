@@ -1,9 +1,9 @@
 /** Seeded properties of our own parsers: they read back what was written, and refuse all else with a reason. */
 import { draw, prng, type RandomSource } from '@hivemind/base'
-import { fillTemplate } from '@hivemind/contracts'
+import { fillTemplate, splitWords } from '@hivemind/contracts'
 import t from 'tap'
 import { parseEnvFile } from '../src/syntax/env-file.ts'
-import { parseMiB, parseMount, parsePorts, parseSeconds, splitWords } from '../src/syntax/short-forms.ts'
+import { parseMiB, parseMount, parsePorts, parseSeconds } from '../src/syntax/short-forms.ts'
 import { interpolate, parseTemplate } from '../src/syntax/template.ts'
 import { refusal } from './project.ts'
 

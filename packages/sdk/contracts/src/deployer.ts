@@ -2,6 +2,7 @@
 import type { Loss } from '@hivemind/base'
 import * as z from 'zod'
 import { applicationName, compiledApplication, portHostOf, type ServiceDraft } from './applications/application.ts'
+import { revealedVariable } from './applications/revealed-secrets.ts'
 import { releaseTemplates } from './applications/templates.ts'
 import type { RestoreStatus } from './guests/replacement.ts'
 import { restoreOptions } from './guests/restore.ts'
@@ -132,6 +133,8 @@ export const applyRequest = z.strictObject({
    * `none`. Clients before 0.1.9 do not send it.
    */
   backups: z.record(z.string().max(255), backupSchedule.or(z.literal(NO_BACKUP))).optional(),
+  /** The values of secret variables in the specs. Clients before 0.1.9 do not send it. */
+  revealed: z.array(revealedVariable).max(VARIABLE_LIMITS.countMax).optional(),
   templating: templating.optional(),
   safeguards: safeguards.optional()
 })

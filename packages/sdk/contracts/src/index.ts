@@ -6,7 +6,10 @@ export {
   claimantOfAsk,
   closedTagIn,
   type DeclaredImpact,
+  findNewSecrets,
+  findSecrets,
   isTokenActor,
+  maskSecrets,
   RELEASE_REASONS,
   SharedLimit,
   STORED_SHARE,
@@ -23,6 +26,8 @@ export * from './applications/image-users.ts'
 export * from './applications/job.ts'
 export * from './applications/logs.ts'
 export * from './applications/names.ts'
+export * from './applications/programs.ts'
+export * from './applications/revealed-secrets.ts'
 export * from './applications/runtime-options.ts'
 export * from './applications/templates.ts'
 export * from './compat.ts'

@@ -4,7 +4,7 @@ services:
     image: mariadb
     environment: { MARIADB_ROOT_PASSWORD: example, MARIADB_DATABASE: blog, MARIADB_USER: blog, MARIADB_PASSWORD: example }
     volumes: ["db:/var/lib/mysql"]
-    healthcheck: { test: mariadb -h 127.0.0.1 -ublog -pexample -e 'DO 1', interval: 2s, retries: 100 }
+    healthcheck: { test: mariadb -h 127.0.0.1 -ublog -p$$MARIADB_PASSWORD -e 'DO 1', interval: 2s, retries: 100 }
   php:
     image: php
     volumes: ["./data:/data", "./index.php:/index.php:ro"]

@@ -3,7 +3,7 @@ services:
     image: mariadb
     environment: { MARIADB_ROOT_PASSWORD: example, MARIADB_DATABASE: blog, MARIADB_USER: blog, MARIADB_PASSWORD: example }
     volumes: ["data:/var/lib/mysql"]
-    healthcheck: { test: mariadb -h 127.0.0.1 -ublog -pexample -e 'DO 1', interval: 10s, retries: 10 }
+    healthcheck: { test: mariadb -h 127.0.0.1 -ublog -p$$MARIADB_PASSWORD -e 'DO 1', interval: 10s, retries: 10 }
     restart: always
   wordpress:
     image: wordpress

@@ -12,6 +12,7 @@ for (const [capability, before, since] of [
   ['fleet.retire-nodes/1', '0.1.7', '0.1.8'],
   ['fleet.teardown/1', '0.1.8', '0.1.9'],
   ['backup.rotated-folders/1', '0.1.8', '0.1.9'],
+  ['deployer.private-programs/1', '0.1.8', '0.1.9'],
   ['hypervisor.long-arguments/1', '0.1.7', '0.1.8'],
   ['hypervisor.transient-memory/1', '0.1.7', '0.1.8'],
   ['hypervisor.kept-writes/1', '0.1.8', '0.1.9']

@@ -1,7 +1,7 @@
 /** What every order hands to the checks: the application before and after it, and who has ordered it. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { ProjectIdentity, Safeguards, ServiceChange, ShadowOrder } from '@hivemind/contracts'
+import type { ProjectIdentity, RevealedVariable, Safeguards, ServiceChange, ShadowOrder } from '@hivemind/contracts'
 import type { Caller, Loss } from '@hivemind/role'
 import type { App, Release, Revision, RolloutRecord, Run, VariableSet } from '../kinds.ts'
 import type { Completion } from '../releases/completion.ts'
@@ -92,6 +92,7 @@ export interface ReleaseRequest
   readonly backupChoices?: Readonly<Record<string, string>> | undefined
   readonly noStart?: boolean | undefined
   readonly safeguards?: Safeguards | undefined
+  readonly revealed?: readonly RevealedVariable[] | undefined
   readonly takeFrom?: string | undefined
   readonly project?: ProjectIdentity | undefined
   /** The version of the application against which the caller has planned. */

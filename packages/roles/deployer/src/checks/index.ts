@@ -44,6 +44,7 @@ import * as services from './services.ts'
 import * as space from './space.ts'
 import * as backups from './storage/backups.ts'
 import * as hostPaths from './storage/host-paths.ts'
+import * as secrets from './storage/secrets.ts'
 import * as timing from './timing.ts'
 
 /** The orders that only take away. */
@@ -164,6 +165,10 @@ export const CHECKS: readonly Check[] = [
   { run: ofRefresh(copies.reachOfData), shownTo: 'anybody' },
   { run: ofNewRelease(copies.widerReachOfData), shownTo: 'accepted' },
   { run: ofRefresh(copies.sourceWithOtherRights), shownTo: 'anybody' },
+
+  // Does a secret get into the log?
+  { run: onlyFor(['apply'], ofNewRelease(secrets.secretsInSpecs)), shownTo: 'anybody' }, // Others repeat stored specs.
+  { run: ofRun(secrets.secretsInArguments), shownTo: 'anybody' },
 
   // What stops serving?
   { run: interruptions.abortedRollout, shownTo: 'anybody' }, // If `scale` takes away a service that is on trial.

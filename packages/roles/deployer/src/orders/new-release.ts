@@ -5,6 +5,7 @@ import type { Plan, ServiceChange } from '@hivemind/contracts'
 import type { Change, ProposedRelease, ReleaseRequest, Wanted } from '../checks/change.ts'
 import { withKnownUpdateOrder } from '../compat.ts'
 import { completeServices } from '../releases/completion.ts'
+import { keepingRevealedPrograms } from '../releases/consequences/revealed-secrets.ts'
 import { stopsAfter } from '../releases/consequences/stopped-services.ts'
 import { type Draft, draftOf, type PrivateParts } from '../releases/draft.ts'
 import { Takeover } from '../releases/takeover.ts'
@@ -41,7 +42,9 @@ export async function orderRelease(request: ReleaseRequest, context: OrderContex
 async function proposeRelease(request: ReleaseRequest, base: Change, context: OrderContext): Promise<ProposedRelease> {
   const { application, inventory, snapshot, caller } = base
   const variables = await fillVariables(request, inventory, context)
-  const known = variables.services.map(one => withKnownUpdateOrder(one, snapshot.view))
+  const known = variables.services.map(one =>
+    keepingRevealedPrograms(withKnownUpdateOrder(one, snapshot.view), application)
+  )
   const completion = completeServices({ ...request, services: known }, caller, inventory, snapshot)
   const { services, schedules } = completion
 

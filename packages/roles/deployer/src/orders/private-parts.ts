@@ -1,6 +1,6 @@
 /**
- * The *private part* of a service is its environment and its secrets, which are stored together as one secret of the
- * cluster.
+ * The *private part* of a service is its environment, its secrets and the programs that have variables. They are stored
+ * together as one secret of the cluster.
  */
 import { type PrivatePart, privatePart } from '@hivemind/contracts'
 import { inBatches } from '../batches.ts'
@@ -28,8 +28,8 @@ export async function readPrivateParts(
 
 const sorted = (values: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).sort(([one], [other]) => (one < other ? -1 : 1)))
-const textOf = ({ environment, secrets }: PrivatePart): string =>
-  JSON.stringify({ environment: sorted(environment), secrets: sorted(secrets) })
+const textOf = ({ environment, secrets, programs }: PrivatePart): string =>
+  JSON.stringify({ environment: sorted(environment), secrets: sorted(secrets), programs })
 
 /** Gives equal parts the same secret: most releases change an image, and not its environment. */
 export class SecretNames {

@@ -204,7 +204,7 @@ function withPresentUsers({ services, templates }: Contents, { serving, onTrial 
     if (own === undefined && secrets.length === 0) return []
     const literals = Object.entries(service.private.environment).map(([key, value]) => [key, [value]])
     const environment = own?.environment ?? [{ entries: Object.fromEntries(literals) }]
-    return [[service.name, { environment, secrets: Object.fromEntries(secrets) }] as const]
+    return [[service.name, { ...own, environment, secrets: Object.fromEntries(secrets) }] as const]
   })
   return {
     services: services.map(service => {

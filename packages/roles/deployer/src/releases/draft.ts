@@ -3,7 +3,14 @@
  * the service keeps its revision. Differences are given by name only, because every operator may read a plan. Pure.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { type PrivatePart, type ServiceChange, type ServiceSpec, startOrder, UNKNOWN_IMAGE } from '@hivemind/contracts'
+import {
+  type PrivatePart,
+  type ServiceChange,
+  type ServiceSpec,
+  startOrder,
+  UNKNOWN_IMAGE,
+  withPlainPrograms
+} from '@hivemind/contracts'
 import { comparableRuntimes, isLegacySpec } from '../compat.ts'
 import type { App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
@@ -138,7 +145,7 @@ function changesOf(before: Content, after: Content): string[] {
     ...new Set([
       ...(imageDiffers(before, after, 'image') || hasNewSource(before.spec, after.spec) ? ['image'] : []),
       ...(imageDiffers(before, after, 'filesImage') ? ['files'] : []),
-      ...differing(comparedFields(before.spec), comparedFields(after.spec)),
+      ...differing(comparedFields(before), comparedFields(after)),
       ...(needsConversion(before.spec, after.spec) ? ['volumes'] : []),
       ...differing(...comparableRuntimes(before.spec, after.spec)),
       ...privateChanges(before.private, after.private)
@@ -153,8 +160,9 @@ const differing = (one: Readonly<Record<string, unknown>>, other: Readonly<Recor
     .filter(name => !isDeepStrictEqual(ownValue(one, name), ownValue(other, name)))
     .sort()
 
-/** The fields that are compared as they are: not images and runtime options, nor what replaces no replica. */
-function comparedFields(spec: ServiceSpec): Readonly<Record<string, unknown>> {
+/** The fields with the programs that really run, without images, runtime options and what replaces no replica. */
+function comparedFields(content: Content): Readonly<Record<string, unknown>> {
+  const { spec } = withPlainPrograms(content)
   const {
     container,
     image: _image,

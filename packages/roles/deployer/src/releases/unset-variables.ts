@@ -8,7 +8,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { UnsetVariable } from '@hivemind/contracts'
+import { type UnsetVariable, withPlainPrograms } from '@hivemind/contracts'
 import { hivemind, shellLine } from '@hivemind/role'
 import { someOf } from '../lists.ts'
 import { type Application, ownValue, predecessorsOf, servicesOf } from '../state/applications.ts'
@@ -41,12 +41,13 @@ export function unsetVariableRefusals(
 ): string[] {
   const release = application?.releases.get(presentRelease(application.app))
   if (application === undefined || release === undefined) return []
-  const serving = servicesOf(application, release.number).map(({ name, spec, secret }) => ({
-    name,
-    spec,
-    private: parts.get(secret)
+  const serving = servicesOf(application, release.number).map(({ name, spec, secret }) =>
+    withPlainPrograms({ name, spec, private: parts.get(secret) })
+  )
+  const successions = wanted.map(after => ({
+    after: withPlainPrograms(after),
+    before: predecessorsOf(after.name, serving, wanted)[0]
   }))
-  const successions = wanted.map(after => ({ after, before: predecessorsOf(after.name, serving, wanted)[0] }))
   const usersOf = ({ service }: UnsetVariable) =>
     successions.filter(({ after }) => after.name === (service ?? after.name))
   const shrinks = ({ field, ...use }: UnsetVariable): boolean =>

@@ -8,6 +8,7 @@ import {
   isMoving,
   lifeOf,
   recoveryAdvice,
+  revealingKeys,
   writtenMounts
 } from '@hivemind/contracts'
 import type { Problem, Step } from '@hivemind/role'
@@ -16,6 +17,7 @@ import { problem, type ReplicaObstacle } from '../problem-types.ts'
 import { type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
 import { sourcesOf } from '../state/data-sources.ts'
+import { presentServices } from '../state/history.ts'
 import { ingressesOf, volumeResource } from '../state/names.ts'
 import type { Replica } from '../state/snapshot.ts'
 import { LIMITS_MS } from './model/clock.ts'
@@ -44,6 +46,7 @@ export function problemsOf(
     ...releaseStopped(rollout),
     ...unmountedVolumes(rollout),
     ...stoppedServices(rollout),
+    ...revealedSecrets(rollout),
     ...snapshotProblems(rollout),
     ...backupProblems(rollout.application, rollout.snapshot),
     ...rolloutStalls(plans, rollout),
@@ -98,6 +101,14 @@ function unmountedVolumes({ name: app, application, snapshot, isRemoving }: Roll
   return [...new Map(found.map(one => [one.service, one])).values()].map(one =>
     problem('volume-unmounted', `app/${app}/${one.service}`, { ...one, app })
   )
+}
+
+function revealedSecrets({ name: app, application, isRemoving, isClone }: RolloutState): readonly Problem[] {
+  if (isRemoving || isClone) return []
+  return [...Map.groupBy(presentServices(application), ({ name }) => name)].flatMap(([service, versions]) => {
+    const keys = [...new Set(versions.flatMap(({ spec }) => revealingKeys(spec)))]
+    return keys.length === 0 ? [] : [problem('app-reveals-secret', `app/${app}/${service}`, { app, service, keys })]
+  })
 }
 
 /** A pool deletes its machines whenever the load falls, so nothing can save what their replicas have written. */

@@ -1,13 +1,17 @@
-/** Makes the environment and the secrets of services from their templates and the stored variables. Pure. */
+/** Makes the private parts of services from their templates and the stored variables. Pure. */
 import {
   APPLICATION_LIMITS,
   type Filling,
+  fillProgram,
   fillTemplate,
   type PrivatePart,
   privatePart,
   type ReleaseTemplates,
-  type ServiceTemplates
+  type ServiceTemplates,
+  serviceSpec,
+  withShownPrograms
 } from '@hivemind/contracts'
+import * as z from 'zod'
 import type { WantedService } from '../releases/draft.ts'
 import { ownValue } from '../state/applications.ts'
 
@@ -33,10 +37,17 @@ export class Filler {
   fill(service: WantedService, templates: ReleaseTemplates): WantedService {
     const own = ownValue(templates, service.name)
     if (own === undefined) return service
-    const { data, error } = privatePart.safeParse(this.#partOf(service, own))
-    if (error === undefined) return { ...service, private: data }
-    this.refusals.push(`service ${service.name}, with its stored variables: ${error.issues[0]?.message}`)
-    return service
+    try {
+      const part = privatePart.parse(this.#partOf(service, own))
+      if (part.programs === undefined) return { ...service, private: part }
+      const container = withShownPrograms(service.spec.container, part.programs)
+      return { ...service, spec: serviceSpec.parse({ ...service.spec, container }), private: part }
+    } catch (error) {
+      if (!(error instanceof z.ZodError || error instanceof SyntaxError)) throw error
+      const reason = error instanceof z.ZodError ? error.issues[0]?.message : error.message
+      this.refusals.push(`service ${service.name}, with its stored variables: ${reason}`)
+      return service
+    }
   }
 
   #partOf(service: WantedService, templates: ServiceTemplates): PrivatePart {
@@ -54,9 +65,12 @@ export class Filler {
     const secrets = Object.entries(templates.secrets).map(
       ([name, template]) => [name, Buffer.from(fillTemplate(template, filling) ?? '').toString('base64')] as const
     )
+    const programs = Object.entries(templates.programs ?? {}).map(([field, one]) => [field, fillProgram(one, filling)])
     return {
+      ...service.private,
       environment: Object.fromEntries(environment),
-      secrets: { ...service.private.secrets, ...Object.fromEntries(secrets) }
+      secrets: { ...service.private.secrets, ...Object.fromEntries(secrets) },
+      ...(programs.length > 0 && { programs: Object.fromEntries(programs) })
     }
   }
 

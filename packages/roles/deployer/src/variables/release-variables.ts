@@ -10,7 +10,7 @@ import {
   withoutGiven
 } from '@hivemind/contracts'
 import type { Caller } from '@hivemind/role'
-import { supportsVariables } from '../compat.ts'
+import { comparableTemplates, supportsVariables } from '../compat.ts'
 import { type Release, type SecretUse, VARIABLE_SET } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import type { Draft, PrivateParts, WantedService } from '../releases/draft.ts'
@@ -113,7 +113,11 @@ export class ReleaseVariables {
     const areNew =
       wanted === undefined
         ? this.#kept !== undefined && this.#stored.size > 0
-        : this.#templates !== undefined && !isDeepStrictEqual(this.#templates, withoutGiven(wanted, this.#stored))
+        : this.#templates !== undefined &&
+          !isDeepStrictEqual(
+            comparableTemplates(this.#templates, wanted, this.#stored),
+            withoutGiven(wanted, this.#stored)
+          )
     return areNew ? { ...draft, changed: true } : draft
   }
 

@@ -128,12 +128,7 @@ t.test('a stored value wins on every way into a service, and the local one is no
 })
 
 t.test('a value that the command line needs must come from the shell', async t => {
-  for (const keys of [
-    'command: serve $KEY',
-    'user: x${KEY:?}',
-    'user: ${KEY:-x}',
-    'build: { context: ., args: [KEY] }'
-  ]) {
+  for (const keys of ['hostname: x$KEY', 'user: x${KEY:?}', 'user: ${KEY:-x}', 'build: { context: ., args: [KEY] }']) {
     const files = withFiles(keys, { Dockerfile: '' })
     t.throws(() => read(files, { stored: ['KEY'] }), /compose\.yaml:4: .*set KEY in your shell or in \.env/)
     t.ok(

@@ -12,6 +12,7 @@ import { currentFact, isDeparting } from './cluster/nodes.ts'
 import type { Reason } from './guests/reasons.ts'
 import { guestState } from './guests/state.ts'
 import { discardObstacle, type Listed } from './kept/discard-advice.ts'
+import { secretProblems } from './losses/secrets.ts'
 import { problem } from './problem-types/index.ts'
 import { restoreSpaceProblems } from './replacements/space.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
@@ -32,6 +33,7 @@ export const placementProblems = (view: PlacementView, now: number, listed: List
   ...keptProblems(view, name => discardObstacle(name, view, listed)),
   ...restoreSpaceProblems(view),
   ...runcProblems(view, now),
+  ...secretProblems(view),
   ...view.invalid.map(({ name, problem: why }) => problem('invalid-guest', `vm/${name}`, { name, why }))
 ]
 

@@ -10,6 +10,7 @@ import {
   type DeclaredImpact,
   FILED_USERS_TAG,
   fallsBackTo,
+  findNewSecrets,
   inheritanceIn,
   isAccessRule,
   isAddressRule,
@@ -24,11 +25,12 @@ import {
   routeEntryOf,
   routeTableOf,
   SERVICE_TAG,
+  secretFieldsIn,
   servingRoute,
   type Warning,
   withInherited
 } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import type { Loss, ResourceRow } from '@hivemind/role'
 import { writeImpacts } from '../route-losses.ts'
 import { warningOf } from '../warning-types.ts'
 import { type Route, readRoute } from './route.ts'
@@ -211,7 +213,24 @@ export function routeLosses(
   if ((before ?? after)?.kind !== ROUTE.name) return []
   const others = view.routes.filter(({ id }) => id !== before?.id).map(entryOf)
   const [old, next] = [before, after].map(row => (row === null ? undefined : routeEntryOf(row.definition)))
-  const impacts = writeImpacts(old, next, others)
+  const impacts = [...writeImpacts(old, next, others), ...secretLosses(after, before)]
   const returns = after === null && before?.tags[APPLICATION_TAG] !== undefined
   return returns ? [...impacts.filter(one => typeof one !== 'string'), returningLine(before)] : impacts
+}
+
+/** Every viewer can read a route. The secrets that it has already are no further loss. */
+function secretLosses(after: ResourceRow | null, before: ResourceRow | null): Loss[] {
+  if (after === null) return []
+  const freeTextOf = ({ to, test, directives, requestHeaders }: Definition = {}): object => ({
+    target: to,
+    test,
+    directives,
+    'request headers': requestHeaders
+  })
+  return secretFieldsIn(findNewSecrets(freeTextOf(after.definition), freeTextOf(before?.definition))).map(field => ({
+    kind: 'reveals',
+    name: after.name,
+    text: `shows every viewer what looks like a secret, in the ${field} of the route ${after.name}`,
+    remedy: 'A route cannot send a stored secret. Let its target admit the balancers by their addresses instead.'
+  }))
 }

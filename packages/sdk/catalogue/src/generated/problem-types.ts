@@ -93,6 +93,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // hivemind-deployer
   'hivemind-deployer replicas-missing': {"about":["app"]},
   'hivemind-deployer service-stopped': {"about":["app"]},
+  'hivemind-deployer app-reveals-secret': {"about":["app"]},
   'hivemind-deployer data-unkept': {"about":["app"]},
   'hivemind-deployer volume-unmounted': {"about":["app"]},
   'hivemind-deployer dependency-stopped': {"about":["app"]},
@@ -173,6 +174,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hypervisor network-repaired': {"about":["node"]},
   'hypervisor forwarding-unfiltered': {"about":["node"],"adminOnly":true},
   // placement
+  'placement guest-reveals-secret': {"about":["vm"]},
   'placement no-node': {"about":["vm"]},
   'placement not-as-ordered': {"about":["vm"]},
   'placement drain-pause': {"about":["app","vm"]},

@@ -1,16 +1,29 @@
 /** How the program of a service runs: its command, health check, restarts, limits and rights. */
 import { posix } from 'node:path'
 import { readSelector } from '@hivemind/base'
-import { containerSpec, serviceRights } from '@hivemind/contracts'
+import {
+  type ContainerSpec,
+  containerSpec,
+  fillProgram,
+  PROGRAM_FIELDS,
+  type PrivatePrograms,
+  type ProgramField,
+  type ProgramTemplate,
+  programOf,
+  programReferences,
+  type ServiceTemplates,
+  serviceRights,
+  splitWords,
+  type Template
+} from '@hivemind/contracts'
 import type * as z from 'zod'
-import { splitWords } from '../syntax/short-forms.ts'
 import { firstGiven, present, type Value } from './value.ts'
 
 const { shape } = containerSpec
 const health = shape.healthCheck.unwrap().shape
 const sizes = containerSpec.pick({ memoryMiB: true, shmMiB: true, diskMiB: true })
 
-export function compileContainer(service: Value, isJob: boolean): Record<string, unknown> {
+export function compileContainer(service: Value, isJob: boolean): Partial<ContainerSpec> {
   const text = (key: string, schema: z.ZodType): unknown =>
     service.get(key).checked(schema, service.get(key).text() || undefined)
   const entrypoint = wordsOf(service.get('entrypoint'))
@@ -35,19 +48,8 @@ export function compileContainer(service: Value, isJob: boolean): Record<string,
   }
 }
 
-function wordsOf(value: Value): readonly string[] | undefined {
-  noteSecrets(value)
+function wordsOf(value: Value): string[] | undefined {
   return value.checked(shape.command, value.kind === 'list' ? value.texts() : value.parsed(splitWords))
-}
-
-/** Warn if a variable that looks like a secret is interpolated into a command, which is not stored as a secret. */
-function noteSecrets(value: Value): void {
-  const name = value.variables.find(variable => /PASS|.PWD|SECRET|TOKEN|KEY|AUTH/i.test(variable))
-  if (name === undefined) return
-  value.note(
-    `every viewer of the cluster can read this, including the value of ${name}; put the variable under ` +
-      `"environment", and write $$${name} in a shell command`
-  )
 }
 
 /** The signals of Linux. Node lists those of this computer, which may be a Mac. */
@@ -108,14 +110,47 @@ function healthCheckOf(check: Value): object | undefined {
   return Object.keys(fields).length === 0 ? undefined : fields
 }
 
+const SHELL = ['/bin/sh', '-c']
+
 function testOf(test: Value): readonly string[] | undefined {
-  noteSecrets(test)
   const [form, ...words] = test.kind === 'list' ? test.texts() : test.isGiven ? ['CMD-SHELL', test.text() ?? ''] : []
   if (form === undefined) return undefined
   if (form === 'NONE') return []
   if (!['CMD', 'CMD-SHELL'].includes(form) || words.length === 0)
     return test.reject('expected a shell command, or a list of CMD or CMD-SHELL and a command')
-  return test.checked(health.command, form === 'CMD' ? words : ['/bin/sh', '-c', ...words])
+  return test.checked(health.command, form === 'CMD' ? words : [...SHELL, ...words])
+}
+
+const templateOf = (value: Value): Template => value.scalar()?.template ?? [value.text() ?? '']
+
+function programTemplate(service: Value, field: ProgramField, count: number): ProgramTemplate {
+  const value = field === 'healthCheck' ? service.get('healthcheck').get('test') : service.get(field)
+  const words = value.oneOrMore().map(templateOf)
+  if (field !== 'healthCheck') return value.kind === 'list' ? { words } : { text: templateOf(value) }
+  const own = value.kind === 'list' ? words.slice(1) : words
+  return { words: count === own.length ? own : [...SHELL.map(word => [word]), ...own] }
+}
+
+/** The programs of a compiled container that have variables. They go into the private part. */
+export function compilePrograms(
+  service: Value,
+  container: Partial<ContainerSpec>
+): { readonly programs: PrivatePrograms; readonly templates: NonNullable<ServiceTemplates['programs']> } | undefined {
+  const found = PROGRAM_FIELDS.flatMap(field => {
+    const count = programOf(container, field)?.length ?? 0
+    if (field === 'healthCheck' ? count === 0 : service.get(field).kind === 'mapping') return []
+    const template = programTemplate(service, field, count)
+    if (programReferences(template).length === 0) return []
+    const program = service
+      .get(field === 'healthCheck' ? 'healthcheck' : field)
+      .attempt(() => fillProgram(template, { stored: () => undefined, onUnset() {} }))
+    return program === undefined ? [] : [{ field, template, program }]
+  })
+  if (found.length === 0) return undefined
+  return {
+    programs: Object.fromEntries(found.map(({ field, program }) => [field, program])),
+    templates: Object.fromEntries(found.map(({ field, template }) => [field, template]))
+  }
 }
 
 function limitsOf(service: Value): object {

@@ -4,6 +4,7 @@ import { posix, resolve } from 'node:path'
 import { decodeText } from '@hivemind/base'
 import {
   APPLICATION_LIMITS,
+  hasVariables,
   parseUsers,
   type ServiceDraft,
   type ServiceTemplates,
@@ -39,13 +40,6 @@ export function variablesOf(mapping: Value, earlier: ReadonlyMap<string, string>
   }
   return Object.fromEntries([...values].sort(([one], [other]) => (one < other ? -1 : 1)))
 }
-
-const hasVariables = (template: Template): boolean => template.some(part => typeof part !== 'string')
-
-/** Whether a stored variable could change the environment or a secret. */
-export const usesVariables = ({ environment, secrets }: ServiceTemplates): boolean =>
-  Object.keys(secrets).length > 0 ||
-  environment.some(({ entries, isDotEnv }) => isDotEnv ?? Object.values(entries).some(hasVariables))
 
 function entryTemplate(name: string, value: Value): Template {
   const text = variableText(value)

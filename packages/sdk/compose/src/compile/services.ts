@@ -5,25 +5,28 @@
 import {
   APPLICATION_LIMITS,
   applicationProblems,
+  fieldTexts,
   jobSchedule,
   jobTimeoutSeconds,
   mountPathsOf,
   privatePart,
   type ServiceDraft,
   type ServiceProblem,
-  serviceDraft
+  serviceDraft,
+  usesVariables,
+  withShownPrograms
 } from '@hivemind/contracts'
 import * as z from 'zod'
 import type { Build, Project, ProjectService } from '../project.ts'
 import { refuse } from '../remarks.ts'
 import { declinedMounts, ownVolumeChoices } from './backups.ts'
-import { compileContainer, compileRights } from './container.ts'
+import { compileContainer, compilePrograms, compileRights } from './container.ts'
 import { Definitions, type ProjectContext } from './definitions.ts'
 import { compileExposure } from './exposure.ts'
 import { compileImage } from './image.ts'
 import { MountCompiler } from './mounts.ts'
 import { ROLLOUT, remarkOnUnread } from './other-keys.ts'
-import { compileEnvironment, compileSecrets, compileUsers, usesVariables } from './private-part.ts'
+import { compileEnvironment, compileSecrets, compileUsers } from './private-part.ts'
 import { Relations } from './relations.ts'
 import { compileRuntime } from './runtime.ts'
 import { firstGiven, present, type Value } from './value.ts'
@@ -118,8 +121,10 @@ function compileService(name: string, service: Value, parts: Parts): ProjectServ
     ...(tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) }),
     ...(mountOptions.size > 0 && { mountOptions: Object.fromEntries(mountOptions) })
   }
+  const container = compileContainer(service, job)
+  const { programs, templates: ofPrograms } = compilePrograms(service, container) ?? {}
   const draft = {
-    container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
+    container: { ...withShownPrograms(container, programs), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
     job,
     replicas,
     dependsOn: relations.dependenciesOf(name),
@@ -134,12 +139,29 @@ function compileService(name: string, service: Value, parts: Parts): ProjectServ
     ...(Object.keys(runtime).length > 0 && { runtime })
   }
   const { values: environment, layers, lacksDotEnv } = compileEnvironment(service, project)
-  const templates = { environment: layers, secrets: ofSecrets }
+  const templates = { environment: layers, secrets: ofSecrets, ...(ofPrograms && { programs: ofPrograms }) }
   const variables = usesVariables(templates) && { templates, lacksDotEnv }
-  const hidden = service.get('environment').checked(privatePart, { environment, secrets: contents })
+  const hidden = service
+    .get('environment')
+    .checked(privatePart, { environment, secrets: contents, ...(programs && { programs }) })
   const { data: spec, error } = serviceDraft.safeParse(draft)
   if (error !== undefined) originOf(service, error.issues[0]?.path[0] as Field).checked(serviceDraft, draft)
-  return image && spec && hidden && { name: label, image, pack, spec, private: hidden, ...variables }
+  if (image === undefined || spec === undefined || hidden === undefined) return undefined
+  const compiled = { name: label, image, pack, spec, private: hidden, ...variables }
+  return { ...compiled, ...revealedBy(service, compiled) }
+}
+
+/** The keys whose values are stored as secrets, or only name a file or a secret, or stay on this machine. */
+const UNPUBLISHED =
+  /^services\.\*\.(environment|command|entrypoint|healthcheck|secrets|configs|env_file|build)$|\.auth$/
+
+function revealedBy(service: Value, { name, image, spec }: ProjectService): Pick<ProjectService, 'revealed'> {
+  const texts = [...fieldTexts({ ...spec, imageSource: image.kind === 'pull' ? image.reference : '' })]
+  const variables = new Map(service.secretVariables(UNPUBLISHED).map(one => [one.variable, one]))
+  const revealed = [...variables.values()].flatMap(one =>
+    texts.flatMap(([field, text]) => (text.includes(one.value) ? { service: name, field, ...one } : []))
+  )
+  return revealed.length === 0 ? {} : { revealed }
 }
 
 function stopsFirst(service: Value): boolean {

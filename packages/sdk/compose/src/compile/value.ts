@@ -5,7 +5,7 @@
  * A value remembers which of its keys the compiler has read. `other-keys.ts` later notes or refuses all the others, so
  * no key is ever ignored silently.
  */
-import { referencesIn } from '@hivemind/contracts'
+import { referencesIn, type SecretVariable } from '@hivemind/contracts'
 import type * as z from 'zod'
 import type { Sources } from '../loading/sources.ts'
 import type { Gaps } from '../loading/variable-uses.ts'
@@ -17,8 +17,9 @@ const KEY_SHOWN_MAX = 80
 /**
  * The values into which the deployer fills stored variables. All others are needed here, or every viewer reads them.
  */
-const TEMPLATED = /^(services\.\*\.environment(\.\*)?|(secrets|configs)\.\*\.(environment|content))$/
-const ONLY_TEMPLATED = 'stored variables apply only to "environment", "env_file", secrets and configs'
+const TEMPLATED =
+  /^(services\.\*\.(environment(\.\*)?|command|entrypoint|healthcheck\.test)|(secrets|configs)\.\*\.(environment|content))$/
+const ONLY_TEMPLATED = 'stored variables apply only to the environment, commands, health checks, secrets and configs'
 
 export const needsLocalValue = (name: string): string =>
   `set ${name} in your shell or in .env, because ${ONLY_TEMPLATED}`
@@ -60,10 +61,11 @@ export class Value {
     return this.#tree?.kind
   }
 
-  /** Names of the variables whose values are in it. */
-  get variables(): readonly string[] {
-    const trees = this.#tree?.kind === 'list' ? this.#tree.items : [this.#tree]
-    return trees.flatMap(tree => (tree?.kind === 'scalar' ? (tree.variables ?? []) : []))
+  /** The variables that are named like secrets in what has been read of it, except below the keys that match. */
+  secretVariables(except: RegExp): SecretVariable[] {
+    if (except.test(this.pattern)) return []
+    const own = this.#tree?.kind === 'scalar' ? (this.#tree.secrets ?? []) : []
+    return [...own, ...[...this.#children.values()].flatMap(child => child.secretVariables(except))]
   }
 
   note(message: string): undefined {

@@ -1,7 +1,7 @@
 /** Makes one tree of Compose files: with their variables, and with what they extend and include. */
 import { dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { APPLICATION_LIMITS } from '@hivemind/contracts'
+import { APPLICATION_LIMITS, referencesIn, secretVariablesIn } from '@hivemind/contracts'
 import { type Place, refuse } from '../remarks.ts'
 import { interpolate, parseTemplate } from '../syntax/template.ts'
 import { parseDocuments } from '../yaml/parse.ts'
@@ -35,12 +35,10 @@ export function withVariables(tree: Tree, scope: Pick<Scope, 'sources' | 'lookup
   if (tree.kind === 'mapping')
     return { ...tree, entries: new Map([...tree.entries].map(([key, child]) => [key, withVariables(child, scope)])) }
   if (typeof tree.value !== 'string' || !tree.value.includes('$')) return tree
-  const variables: string[] = []
   let gaps: Gaps = []
   const lookup = (name: string): string | undefined => {
     const value = scope.lookup(name)
     scope.sources.spend(value?.length ?? 0, tree)
-    if (value !== undefined) variables.push(name)
     gaps = joinGaps(gaps, scope.sources.variables.read(name, value))
     return value
   }
@@ -59,7 +57,7 @@ export function withVariables(tree: Tree, scope: Pick<Scope, 'sources' | 'lookup
       isStored: name => scope.sources.stored.has(name)
     })
     const template = parseTemplate(tree.value, name => scope.sources.variables.refer(name, scope.lookup(name)))
-    return { ...tree, value: text, text, variables, gaps, template }
+    return { ...tree, value: text, text, secrets: secretVariablesIn(referencesIn(template)), gaps, template }
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
     scope.sources.reject(tree, error.message)

@@ -1,5 +1,5 @@
 /**
- * Parses the values that Compose writes as one string: ports, mounts, durations, sizes and commands. Durations and
+ * Parses the values that Compose writes as one string: ports, mounts, durations and sizes. Durations and
  * sizes are spelled differently from those in the options of hivemind. Pure.
  */
 import { ipFamily } from '@hivemind/base'
@@ -137,39 +137,4 @@ export function parseMiB(text: string): number {
   const [, count, unit = ''] = /^(\d{1,20}(?:\.\d{1,20})?) ?(?:([kmgt])(?:i?b)?|b)?$/i.exec(text) ?? []
   if (count === undefined) throw new SyntaxError('expected a size such as 512m or 2g')
   return Math.ceil(Number(count) * 1_024 ** (['', 'k', 'm', 'g', 't'].indexOf(unit.toLowerCase()) - 2))
-}
-
-const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' }
-
-/**
- * Split a command into words. It understands the quotes of a shell, but no shell runs the command.
- *
- * @throws {SyntaxError} also for `&&` and the like, where Docker silently drops the rest of the command
- */
-export function splitWords(text: string): string[] {
-  const words: string[] = []
-  let word: string | null = null
-  let quote: string | null = null
-  for (let at = 0; at < text.length; at++) {
-    const sign = text.charAt(at)
-    if (sign === '\\' && quote !== "'") {
-      if (++at === text.length) throw new SyntaxError('it ends with a backslash')
-      word = (word ?? '') + (ESCAPES[text.charAt(at)] ?? text.charAt(at))
-    } else if (quote !== null) {
-      if (sign === quote) quote = null
-      else word += sign
-    } else if (sign === '"' || sign === "'") {
-      quote = sign
-      word ??= ''
-    } else if (' \t\r\n'.includes(sign)) {
-      if (word !== null) words.push(word)
-      word = null
-    } else if (';&|<>'.includes(sign)) {
-      throw new SyntaxError(
-        `this command is not run by a shell, so "${sign}" does not work; write sh -c '…', or use quotes`
-      )
-    } else word = (word ?? '') + sign
-  }
-  if (quote !== null) throw new SyntaxError('a closing quote is missing')
-  return word === null ? words : [...words, word]
 }

@@ -1,5 +1,5 @@
 /** The values of a YAML file, each with its place. Pure. */
-import type { Template } from '@hivemind/contracts'
+import type { SecretVariable, Template } from '@hivemind/contracts'
 import type { Place } from '../remarks.ts'
 
 interface Located extends Place {
@@ -12,8 +12,8 @@ export interface Scalar extends Located {
   readonly value: string | number | boolean | null
   /** As it was written, without quotes: `1.10` for the number 1.1. */
   readonly text: string
-  /** Names of the variables whose values are in it. */
-  readonly variables?: readonly string[]
+  /** Its variables that are named like secrets. */
+  readonly secrets?: readonly SecretVariable[]
   /** Names of the variables that are missing from it, because they are not set. */
   readonly gaps?: readonly string[]
   /** How the text is made of variables. */
@@ -30,14 +30,18 @@ export interface Mapping extends Located {
 }
 export type Tree = Scalar | List | Mapping
 
-/** A scalar that is made from another one has the same gaps. */
-export const scalarAt = ({ file, line, gaps }: Place & Pick<Scalar, 'gaps'>, value: Scalar['value']): Scalar => ({
+/** A scalar that is made from another one has the same gaps and secrets. */
+export const scalarAt = (
+  { file, line, gaps, secrets }: Place & Pick<Scalar, 'gaps' | 'secrets'>,
+  value: Scalar['value']
+): Scalar => ({
   kind: 'scalar',
   file,
   line,
   value,
   text: String(value ?? ''),
-  ...(gaps && { gaps })
+  ...(gaps && { gaps }),
+  ...(secrets && { secrets })
 })
 export const listAt = ({ file, line }: Place, items: readonly Tree[]): List => ({ kind: 'list', file, line, items })
 export const mappingAt = ({ file, line }: Place, entries: Iterable<readonly [string, Tree]>): Mapping => ({

@@ -11,6 +11,7 @@ import { checkedSettings, parseTestRequest, settingsConflict } from '../routes/s
 import { backupSchedule } from '../storage/backup.ts'
 import { standbySeconds } from '../storage/standby.ts'
 import { jobSchedule, jobTimeoutSeconds } from './job.ts'
+import { PROGRAM_FIELDS } from './programs.ts'
 import { adminOptionsOf, runtimeOptions, sharedNetworkName } from './runtime-options.ts'
 
 export const APPLICATION_LIMITS = {
@@ -320,7 +321,11 @@ export const privatePart = z
       )
       .default({}),
     /** Contents of files, in Base64. */
-    secrets: z.record(secretName, z.base64()).default({})
+    secrets: z.record(secretName, z.base64()).default({}),
+    /** The programs that have variables: as the spec shows them, and as they run. */
+    programs: z
+      .partialRecord(z.enum(PROGRAM_FIELDS), z.strictObject({ shown: argumentList.min(1), words: argumentList }))
+      .optional()
   })
   .refine(
     fitsIn(APPLICATION_LIMITS.privateBytesMax),

@@ -33,6 +33,10 @@ const template: z.ZodType<Template, Template> = z.lazy(() =>
 )
 const entries = z.record(z.string(), template)
 
+/** A list of words, or a text that is split into words after it was filled, as Compose does. */
+const programTemplate = z.union([z.strictObject({ words: z.array(template) }), z.strictObject({ text: template })])
+export type ProgramTemplate = z.output<typeof programTemplate>
+
 export const serviceTemplates = z.strictObject({
   /**
    * A layer for each `env_file`, and a last one for `environment`. Later layers win. That of the project's `.env` also
@@ -40,7 +44,9 @@ export const serviceTemplates = z.strictObject({
    */
   environment: z.array(z.strictObject({ entries, isDotEnv: z.literal(true).optional() })),
   /** Only the secrets and configs that are made of variables. */
-  secrets: entries
+  secrets: entries,
+  /** Only the programs that have variables. */
+  programs: z.partialRecord(z.enum(['command', 'entrypoint', 'healthCheck']), programTemplate).optional()
 })
 export type ServiceTemplates = z.output<typeof serviceTemplates>
 
@@ -75,10 +81,23 @@ export const referencesIn = (parts: Template = []): Reference[] =>
     typeof part === 'string' ? [] : [part, ...referencesIn(part.operand), ...referencesIn(part.given)]
   )
 
-export const referencesOf = ({ environment, secrets }: ServiceTemplates): Reference[] =>
-  [secrets, ...environment.map(({ entries }) => entries)]
+export const programReferences = (program: ProgramTemplate): Reference[] =>
+  referencesIn('text' in program ? program.text : program.words.flat())
+
+export const referencesOf = ({ environment, secrets, programs = {} }: ServiceTemplates): Reference[] => [
+  ...[secrets, ...environment.map(({ entries }) => entries)]
     .flatMap(entries => Object.values(entries))
-    .flatMap(parts => referencesIn(parts))
+    .flatMap(parts => referencesIn(parts)),
+  ...Object.values(programs).flatMap(programReferences)
+]
+
+export const hasVariables = (parts: Template): boolean => parts.some(part => typeof part !== 'string')
+
+/** Whether a stored variable could change the service. */
+export const usesVariables = ({ environment, secrets, programs }: ServiceTemplates): boolean =>
+  programs !== undefined ||
+  Object.keys(secrets).length > 0 ||
+  environment.some(({ entries, isDotEnv }) => isDotEnv ?? Object.values(entries).some(hasVariables))
 
 /** The names of the variables that have a value from the shell or an env file. */
 export const givenNames = (templates: ServiceTemplates): string[] => [
@@ -102,12 +121,17 @@ export function withoutGiven(templates: ReleaseTemplates, names: ReadonlySet<str
     Object.fromEntries(
       Object.entries(entries).flatMap(([key, parts]) => (isDotEnv && names.has(key) ? [] : [[key, strip(parts)]]))
     )
+  const stripProgram = (program: ProgramTemplate): ProgramTemplate =>
+    'text' in program ? { text: strip(program.text) } : { words: program.words.map(strip) }
   return Object.fromEntries(
-    Object.entries(templates).map(([service, { environment, secrets }]) => [
+    Object.entries(templates).map(([service, { environment, secrets, programs }]) => [
       service,
       {
         environment: environment.map(layer => ({ ...layer, entries: stripAll(layer.entries, layer.isDotEnv) })),
-        secrets: stripAll(secrets)
+        secrets: stripAll(secrets),
+        ...(programs && {
+          programs: Object.fromEntries(Object.entries(programs).map(([field, one]) => [field, stripProgram(one)]))
+        })
       }
     ])
   )

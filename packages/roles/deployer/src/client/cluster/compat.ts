@@ -17,16 +17,24 @@ import {
   type PlacedReplica,
   type Plan,
   PRESENT_MEMORY,
+  PRIVATE_PROGRAMS,
+  programReferences,
+  type RevealedVariable,
   RUNTIME_OPTIONS,
+  revealedVariableLoss,
+  secretVariablesIn,
+  usesVariables,
   withoutAppArmor,
-  withoutUpdateOrder
+  withoutPrograms,
+  withoutUpdateOrder,
+  withPlainPrograms
 } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import { keptTraits, replacedProject, type Traits } from '../../releases/consequences/other-project.ts'
 import { endedBackup, endedStandby } from '../../releases/protection.ts'
 import { openedCopy } from '../../restores/copies.ts'
 import type { Query, Rows, Source } from './log-sources.ts'
-import { askDeployer, fetchStatus, rowsOf } from './requests.ts'
+import { askDeployer, deployerPerforms, fetchStatus, rowsOf } from './requests.ts'
 
 /** `hivemind upgrade finish` gives the hypervisor this capability. A cluster without that role has nothing old. */
 export async function isUpgraded(client: Client, capability: string = RUNTIME_OPTIONS): Promise<boolean> {
@@ -39,6 +47,34 @@ async function fitUpdateOrders(context: Context, project: Project): Promise<Proj
   const isUsed = project.services.some(({ spec }) => spec.stopsFirst)
   if (!isUsed || (await isUpgraded(await context.client(), PRESENT_MEMORY))) return project
   return { ...project, services: project.services.map(one => ({ ...one, spec: withoutUpdateOrder(one.spec) })) }
+}
+
+/** Release 0.1.8 has all programs in the specs, and fills no stored variable into them. */
+export async function fitPrograms(context: Context, project: Project): Promise<Project> {
+  const isUsed = project.services.some(one => one.private.programs)
+  if (!isUsed || (await deployerPerforms(context, PRIVATE_PROGRAMS)) !== false) return project
+  return { ...project, services: project.services.map(one => withProgramsInSpec(one, project.stored)) }
+}
+
+export function withProgramsInSpec(service: ProjectService, stored: readonly string[]): ProjectService {
+  const { templates, ...plain } = withPlainPrograms(service)
+  if (templates?.programs === undefined) return service
+  const revealed = Object.entries(templates.programs).flatMap(([field, program]) => {
+    const references = programReferences(program)
+    const lacking = references.find(({ name, given }) => given === undefined && stored.includes(name))
+    if (lacking === undefined)
+      return secretVariablesIn(references).map(one => ({ service: service.name, field, ...one }))
+    const message =
+      `service ${service.name}: release 0.1.8 cannot use the stored variable ${lacking.name} in its ${field}; ` +
+      'upgrade all nodes, and run: hivemind upgrade finish'
+    throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+  })
+  const former = withoutPrograms(templates)
+  return {
+    ...plain,
+    ...(usesVariables(former) && { templates: former }),
+    revealed: [...(plain.revealed ?? []), ...revealed]
+  }
 }
 
 /** An earlier deployer would only say that a text is too long, or that a field is unknown. */
@@ -119,7 +155,7 @@ export function explainOldDeployer(error: unknown): never {
 /**
  * Ask `app-apply`. A deployer of release 0.1.3 declines `safeguards` and `commit`, and is asked without them. Its
  * answer tells that, and no capability, so that the safeguards hold as soon as the deployer's node is upgraded. One of
- * release 0.1.4 declines `project` in the same way.
+ * release 0.1.4 declines `project` in the same way, and one of 0.1.8 `revealed`.
  *
  * @throws {HivemindError} HIVE_CLI_REFUSED if that deployer would drop a volume which the file keeps by its `name`
  */
@@ -133,6 +169,8 @@ export async function askToApply(context: Context, request: ApplyRequest, option
         'release 0.1.8 supports neither "backup: none" nor schedules for volumes that no service names; upgrade all nodes'
       throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
     }
+    const { revealed, ...unchecked } = request
+    if (revealed !== undefined && declinesKey(error, 'revealed')) return await askToApply(context, unchecked, options)
     const { project, ...others } = request
     if (project !== undefined && declinesKey(error, 'project')) return await askToApply(context, others, options)
     if (!declinesKey(error, 'safeguards')) throw error
@@ -167,6 +205,16 @@ export async function lossesOfOldPlan(context: Context, plan: Plan, traits?: Tra
   const hosts = exposed.filter(({ at }) => at.includes('/')).map(({ at }) => at.replace(/\/.*/, ''))
   const kept = keptTraits({ hosts, imageSources: services.map(({ imageSource }) => imageSource) }, traits)
   return kept === 'none' ? [...losses, replacedProject(app)] : losses
+}
+
+/** That deployer does not look for secrets either. Its plan only tells which fields change. */
+export function revealedByOldPlan(plan: Plan, revealed: readonly RevealedVariable[] = []): Loss[] {
+  if (plan.refusesLosses || plan.refusals.length > 0) return []
+  return revealed
+    .filter(({ service, field }) =>
+      plan.services.some(one => one.service === service && (one.action === 'add' || one.changes.includes(field)))
+    )
+    .map(one => revealedVariableLoss(plan.app, one))
 }
 
 const OLD_OPENING =

@@ -14,6 +14,12 @@ export const askDeployer = async <Answer>(
   options?: AskOptions
 ): Promise<Answer> => await askHolder<Answer>(context, DEPLOYER, ask, input, options)
 
+/** @returns undefined if the deployer is not enabled */
+export async function deployerPerforms(context: Context, capability: string): Promise<boolean | undefined> {
+  const { items } = await (await context.client()).call('role-list')
+  return items.find(({ name }) => name === DEPLOYER)?.performs.includes(capability)
+}
+
 /** @returns null if there is no such application */
 export async function fetchStatus(context: Context, name: string): Promise<AppStatus | null> {
   return await askDeployer<AppStatus>(context, 'app-show', { name }, { reads: true }).catch((error: unknown) => {

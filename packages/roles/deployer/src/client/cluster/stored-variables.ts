@@ -2,13 +2,12 @@
 import type { Context } from '@hivemind/command'
 import { withRetries } from '@hivemind/command/roles'
 import type { Project, ProjectService } from '@hivemind/compose'
-import { DEPLOYER, STORED_VARIABLES, type StoredVariable, type Templating, withoutGiven } from '@hivemind/contracts'
-import { askDeployer, NOT_ORDERED } from './requests.ts'
+import { STORED_VARIABLES, type StoredVariable, type Templating, withoutGiven } from '@hivemind/contracts'
+import { askDeployer, deployerPerforms, NOT_ORDERED } from './requests.ts'
 
 /** @returns false before `upgrade finish`, and undefined if the deployer is not enabled */
 export async function storesVariables(context: Context): Promise<boolean | undefined> {
-  const { items } = await (await context.client()).call('role-list')
-  return items.find(({ name }) => name === DEPLOYER)?.performs.includes(STORED_VARIABLES)
+  return await deployerPerforms(context, STORED_VARIABLES)
 }
 
 export const fetchVariables = async (context: Context, name: string): Promise<readonly StoredVariable[]> =>

@@ -17,7 +17,7 @@ import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin
 import { traitsOf } from '../../releases/consequences/other-project.ts'
 import { acceptedPlan, announcePlan, type Trial, tryOrder } from '../cluster/announcements.ts'
 import { backupWarnings } from '../cluster/backup-warnings.ts'
-import { askToApply } from '../cluster/compat.ts'
+import { askToApply, fitPrograms, revealedByOldPlan } from '../cluster/compat.ts'
 import {
   enableLine,
   enableRoles,
@@ -103,11 +103,11 @@ export const applyCommand = (core: CoreServices) =>
         noStart: options['no-start'] || undefined,
         takeFrom: options['take-from'] && applicationNameOf(options['take-from'])
       }
-      const project = await readComposeProject(context, options)
-      if (project.services.some(({ image }) => image.kind === 'build'))
-        installedBuilders(options.builder, context.io.env)
-      const code = await enableRoles(context, project.services, options)
+      const filed = await readComposeProject(context, options)
+      if (filed.services.some(({ image }) => image.kind === 'build')) installedBuilders(options.builder, context.io.env)
+      const code = await enableRoles(context, filed.services, options)
       if (code !== EXIT.ok) return code
+      const project = await fitPrograms(context, filed)
       const { project: sent, templating } = await withTemplates(context, project)
       const images = await findImages(context, sent, options.pull)
       const terms = { ...strategy, templating, ...(await safeguardsOf(context, project, options.empty)) }
@@ -142,11 +142,13 @@ async function safeguardsOf(
   { io }: Context,
   project: Project,
   empty: readonly string[] = []
-): Promise<Pick<ApplyRequest, 'safeguards' | 'project' | 'backups'>> {
+): Promise<Pick<ApplyRequest, 'safeguards' | 'project' | 'backups' | 'revealed'>> {
   const { volumeAliases, variables, unset, backups } = project
   const safeguards = { volumeAliases, variables, unset, empty: [...empty] }
+  const revealed = project.services.flatMap(one => one.revealed ?? [])
   return {
     safeguards,
+    ...(revealed.length > 0 && { revealed }),
     project: await identifyProject(project, io.env),
     ...(Object.keys(backups).length > 0 && { backups })
   }
@@ -160,7 +162,8 @@ const withWarnings = (plan: Plan, more: readonly Warning[]): Plan => ({
 async function dryRunOrder(context: Context, request: ApplyRequest): Promise<Trial<Plan>> {
   const send = async (options: AskOptions): Promise<Plan> => await askToApply(context, request, options)
   const traits = traitsOf(request.application.services)
-  return await withRetries(context, NOT_ORDERED, async () => await tryOrder(context, send, traits))
+  const { plan, losses } = await withRetries(context, NOT_ORDERED, async () => await tryOrder(context, send, traits))
+  return { plan, losses: [...losses, ...revealedByOldPlan(plan, request.revealed)] }
 }
 
 /** Order the release. The deployer accepts the request only at its `version`, so a repetition is harmless. */
@@ -215,7 +218,7 @@ export const planCommand = (core: CoreServices) =>
         noStart: options['no-start'] || undefined,
         takeFrom: options['take-from'] && applicationNameOf(options['take-from'])
       }
-      const project = await readComposeProject(context, options)
+      const project = await fitPrograms(context, await readComposeProject(context, options))
       const terms = { ...strategy, ...(await safeguardsOf(context, project, options.empty)) }
       const missing = await findMissingRoles(context, project.services)
       const found = missing.some(({ name }) => name === DEPLOYER)

@@ -27,8 +27,8 @@ export const appRun = defineCommand({
   details:
     'The container has the image, environment, networks and volumes of the serving release, but receives no ' +
     'requests. The command gets stdin, and a TTY if stdin and stdout are terminals. It is stopped when you ' +
-    'disconnect, unless you give --detach. Every viewer can read its arguments in "app runs", so do not put ' +
-    'passwords there.',
+    'disconnect, unless you give --detach. Every viewer can read its arguments in "app runs", so arguments ' +
+    'that look like passwords are refused.',
   examples: ['hivemind app run shop web -- ./manage.py shell', 'hivemind app run shop web --detach -- ./reindex.sh'],
   operands: [
     { name: 'NAME', about: 'Name of the application.' },

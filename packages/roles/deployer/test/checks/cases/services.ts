@@ -161,6 +161,18 @@ export const SERVICES: Cases = {
     orders: ['apply', 'apply --no-start', 'copy', 'verify'],
     spared: SHRINKING
   },
+  secretsInSpecs: {
+    next: { container: { command: ['serve', '--password', 'hunter2'] } },
+    line: /^loss reveals:shop\/web: shows every viewer what looks like a password, in the command of web/,
+    orders: APPLIES,
+    spared: ['rollback']
+  },
+  secretsInArguments: {
+    options: { run: { command: ['login', '--password', 'hunter2'] } },
+    line: /^refusal: .* shows every viewer what looks like a password, in the arguments/,
+    orders: ['run', 'run before start'],
+    spared: ['trigger']
+  },
   variableLimits: {
     options: { 'env-set': { variables: ['A', 'B', 'C'].map(name => ({ name, value: 'x'.repeat(30_000) })) } },
     line: /^refusal: its stored variables would exceed/,

@@ -3,7 +3,7 @@ import { hash, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { replicaFields } from '@hivemind/contracts'
+import { maskSecrets, replicaFields } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, requireApp } from '@hivemind/role'
 import type { Tunnel } from '@hivemind/system/tunnel'
 import * as z from 'zod'
@@ -53,7 +53,9 @@ export function execAsks(
       },
       {
         ...ENTERS, // The audit log gets no arguments, which may be secret.
-        audit: ({ vm, command: [program] }, context) => `${guestText(vm, context)} ${program}`
+        // Somebody may give a whole command line as the name of the program.
+        audit: ({ vm, command: [program = ''] }, context) =>
+          `${guestText(vm, context)} ${maskSecrets(program, '(hidden)')}`
       }
     ),
     'exec-input': defineAsk(input, async given => await programs.write(given), { ...ENTERS, audit: false })

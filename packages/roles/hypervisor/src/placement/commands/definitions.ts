@@ -12,6 +12,7 @@ import { expectVm, findVms, guestName, guestNames } from '../cluster/lookup.ts'
 import { expectNoReplica } from '../cluster/replicas.ts'
 import { expectStopped } from '../guests/state.ts'
 import { undefine } from '../kept/removal.ts'
+import { secretLosses } from '../losses/secrets.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 import { type Asks, type Commands, refuse, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
 import {
@@ -90,6 +91,7 @@ export const definitionAsks: Asks = {
       if (present === null) {
         const definition = withBackup(withRunOptions(readOptions(options, null), options), backup)
         const tags = admitGuest({ ...NEW, name, definition, tags: {} }, options, context)
+        context.requireAccepted(secretLosses(name, definition))
         const keys = vmKeys({ keys: [], definition: {} }, definition)
         const notes = [...sizeNotes(options), ...(await volumeNotes(restoreVm('', name, definition), options, context))]
         await context.resources.create(VM_KIND, name, { definition, keys, tags })
@@ -103,6 +105,7 @@ export const definitionAsks: Asks = {
         const changed = { ...now.definition, ...readOptions(options, expectVm(now)) }
         const definition = withBackup(withRunOptions(changed, options), backup)
         const tags = admitGuest({ ...now, definition }, options, context)
+        context.requireAccepted(secretLosses(name, definition, now.definition))
         return { definition, keys: vmKeys(now, definition), tags }
       })
       const notes = [...sizeNotes(options), ...(await volumeNotes(expectVm(row), options, context))]

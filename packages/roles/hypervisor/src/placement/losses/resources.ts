@@ -3,18 +3,25 @@
 import { APPLICATION_TAG, type DeclaredImpact, hasDisks, isMoving, newNetworkLosses } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { isVxlan, NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
-import { isVolume, readVm, type Vm } from '../../shared/vm.ts'
+import { isVolume, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { warningOf } from '../../warning-types.ts'
 import { groupOf } from '../cluster/groups.ts'
 import type { PlacementView } from '../view.ts'
 import { droppedSnapshots, moveLosses } from './moves.ts'
+import { secretLosses } from './secrets.ts'
 
 interface Write {
   readonly before: ResourceRow | null
   readonly after: ResourceRow | null
 }
 
-export function resourceLosses({ before, after }: Write, view: PlacementView): readonly DeclaredImpact[] {
+export function resourceLosses(write: Write, view: PlacementView): readonly DeclaredImpact[] {
+  const { before, after } = write
+  const revealed = after?.kind === VM_KIND ? secretLosses(after.name, after.definition, before?.definition) : []
+  return [...revealed, ...otherLosses(write, view)]
+}
+
+function otherLosses({ before, after }: Write, view: PlacementView): readonly DeclaredImpact[] {
   if (after?.kind === NETWORK_KIND)
     return before?.definition['subnet'] === after.definition['subnet'] ? [] : subnetLosses(after, view)
   const vm = view.vms.get(before?.id ?? '')

@@ -95,6 +95,21 @@ function keptRemedy({ id, name, node, isReplaced, hasLateWrites, obstacle }: Kep
 }
 
 export const guestProblemTypes = {
+  'guest-reveals-secret': defineProblem({
+    about: ['vm'],
+    severity: 'warning',
+    meaning:
+      'The environment, user data or programs of a guest contain what looks like a secret, which ' +
+      '[stays in the log](../how-to/secrets.md#if-a-password-got-into-the-log).',
+    advice: 'Change that secret, and keep the new one out of the definition.',
+    cause: ({ fields }: { name: string; fields: readonly string[] }) =>
+      `every viewer can read what looks like a secret in its ${fields.join(' and ')}, and the log cannot be erased`,
+    remedy: ({ name }) => [
+      step('Change that secret, and remove it from the definition: ', hivemind`vm define ${name} OPTIONS`, '.'),
+      step('A container that needs a secret can run from a Compose file.')
+    ]
+  }),
+
   'no-node': defineProblem({
     about: ['vm'],
     meaning: 'No node fits, or the node with its disks has left the cluster.',

@@ -7,6 +7,7 @@
  */
 import { chmodSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { withEffectivePrograms } from '@hivemind/contracts'
 import * as z from 'zod'
 import { sizeOf } from '../../../shared/volume.ts'
 import { unlessFull } from '../../os/files.ts'
@@ -47,13 +48,14 @@ export async function writeBundle(guest: Guest): Promise<void> {
   if (runtime !== undefined) addDockerFiles(files)
   const secret = await mountPrivate(guest)
   const init = existsInside(files, SYSTEM_INIT) ? SYSTEM_INIT : '/bin/sh'
-  const [program] = commandOf({ vm, image, init })
+  const effective = withEffectivePrograms(vm, secret?.programs)
+  const [program] = commandOf({ vm: effective, image, init })
   const systemdGroup = findSystemdGroup(files, program, cgroupOf(guest))
   const isConfined = runtime?.unconfined !== true || vm.replica?.isClone === true
   const profile = appArmor.isEnabled ? profileOf(vm.replica) : undefined
   const profileFailure = profile !== undefined ? await appArmor.load() : undefined
   const config = runtimeConfig({
-    vm: { ...vm, environment: { ...vm.environment, ...secret?.environment } },
+    vm: { ...effective, environment: { ...vm.environment, ...secret?.environment } },
     image,
     files,
     ...(await writeEtc(guest, network)),

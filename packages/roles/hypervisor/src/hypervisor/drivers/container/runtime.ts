@@ -25,7 +25,7 @@ import { SEGMENT_BYTES } from '../../logs/retention.ts'
 import type { Guest, GuestPlace } from '../../own-driver.ts'
 import { bundleOf, containerIdOf, journalMarkOf } from './paths.ts'
 import { isOfThisBoot, readRun } from './run-record.ts'
-import { hasTerminal } from './spec/runtime-config.ts'
+import { hasTerminal, maskedProgramOf } from './spec/runtime-config.ts'
 
 const OUTPUT_BYTES_MAX = 1_048_576
 const EXECUTE_MS = 3_000
@@ -130,6 +130,8 @@ export async function createContainer(place: GuestPlace): Promise<number> {
     created.safeParse(parse(answer)).data ?? {}
   if (data <= 0) {
     const advice = message.includes('error setting rlimit') ? '; its "ulimits" exceed what this node allows' : ''
+    const masked = message.includes('exec: ') ? maskedProgramOf(place.vm) : undefined
+    if (masked !== undefined) throw new Error(`the container has no executable file "${masked}"`)
     throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}${advice}`)
   }
   // runc gives the pipes to the initial user, but a server that changes its user may still log to /dev/stdout.

@@ -16,6 +16,7 @@ import type { GuestPlace } from '../../../own-driver.ts'
 import { pathInside } from '../paths.ts'
 import { isAlive, type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { expectStarted } from '../runtime.ts'
+import { maskedProgramOf } from '../spec/runtime-config.ts'
 import { execute, readMainProgram } from './exec.ts'
 
 /** How long the container waits for its client. */
@@ -40,7 +41,7 @@ export function expectProgram(place: GuestPlace, pid: number): void {
     .flatMap(directory => pathInside(`/proc/${pid}/root`, resolve(cwd, directory, program)) ?? [])
     .map(path => lstatSync(path))
     .some(found => found.isFile() && (found.mode & 0o111) !== 0)
-  if (!isFound) throw new Error(`the container has no executable file "${program}"`)
+  if (!isFound) throw new Error(`the container has no executable file "${maskedProgramOf(place.vm) ?? program}"`)
 }
 
 /** Run the program, and end the container with it. @throws if that has been done before */

@@ -8,6 +8,7 @@ import { replaceFileSync } from '@hivemind/system'
 import type { Process } from '../../../driver.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
 import { execute } from '../exec/exec.ts'
+import { readPrivateCheck } from '../mounts/replica.ts'
 import { failedCheckOf } from '../output.ts'
 import { type Check, type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { CheckShell } from './check-shell.ts'
@@ -76,7 +77,7 @@ export class HealthChecks {
         health: { ...STARTING, state: noted ?? 'starting' },
         wasHealthy,
         isChecking: false,
-        check,
+        check: { ...check, command: readPrivateCheck(place) ?? check.command },
         shell: 'none'
       }
       this.#watched.set(place.directory, watched)

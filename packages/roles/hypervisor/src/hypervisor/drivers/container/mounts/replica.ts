@@ -4,8 +4,8 @@
  * The files of the project are an image that all replicas share. What one of them writes there goes into an overlay on
  * its own disk.
  *
- * Secret files, and the configuration of runc with the secret variables, are in a tmpfs that is made for each start and
- * removed when the container ends.
+ * Secret files, and the configuration of runc with the secret variables and programs, are in a tmpfs that is made for
+ * each start and removed when the container ends.
  *
  * The replica of a clone gets no privilege, capability or device, and sees paths of its node only through overlays. A
  * read-only mount would not do, because a socket in it still leads to its server.
@@ -14,7 +14,7 @@ import { chmodSync, chownSync, mkdirSync, realpathSync, renameSync, statSync, wr
 import { chmod, chown, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type PrivatePart, privatePart } from '@hivemind/contracts'
-import { run, syncFile } from '@hivemind/system'
+import { readIfAny, run, syncFile } from '@hivemind/system'
 import type { ImageFile } from '../../../driver.ts'
 import { syncTree } from '../../../os/tar.ts'
 import { exists, ownDirectory } from '../../../os/untrusted-paths.ts'
@@ -73,8 +73,12 @@ const OPTIONS = 'size=4m,mode=700,nosuid,nodev'
 export interface PrivateFiles {
   readonly directory: string
   readonly environment: PrivatePart['environment']
+  readonly programs: PrivatePart['programs']
   readonly binds: readonly BindMount[]
 }
+
+const privateOf = (place: Pick<Guest, 'directory'>): string => join(mountsOf(place), 'private')
+const PRIVATE_CHECK = 'health-check.json'
 
 /** @returns null for a guest without a secret */
 export async function mountPrivate(guest: Guest): Promise<PrivateFiles | null> {
@@ -83,8 +87,8 @@ export async function mountPrivate(guest: Guest): Promise<PrivateFiles | null> {
     vm: { replica }
   } = guest
   if (secret === undefined) return null
-  const { environment, secrets } = readPrivate(secret)
-  const directory = join(mountsOf(guest), 'private')
+  const { environment, secrets, programs } = readPrivate(secret)
+  const directory = privateOf(guest)
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const mount = async (options: string) => await run('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory])
   await mount(`${OPTIONS},noswap`).catch(async () => await mount(OPTIONS)) // noswap needs Linux 6.4.
@@ -97,7 +101,14 @@ export async function mountPrivate(guest: Guest): Promise<PrivateFiles | null> {
     chmodSync(source, mode)
     return { source, path, readOnly: true }
   })
-  return { directory, environment, binds }
+  if (programs?.healthCheck) writeFileSync(join(directory, PRIVATE_CHECK), JSON.stringify(programs.healthCheck.words))
+  return { directory, environment, programs, binds }
+}
+
+/** The words of a health check that has variables. The record of a start is on disk, and so has only their names. */
+export function readPrivateCheck(place: Pick<Guest, 'directory'>): readonly string[] | undefined {
+  const text = readIfAny(join(privateOf(place), PRIVATE_CHECK))
+  return text === null ? undefined : (JSON.parse(text) as string[])
 }
 
 /** The parser's own error is dropped, because it could quote the secret. */

@@ -87,6 +87,16 @@ export function commandOf({ vm, image, init }: Pick<ContainerInput, 'vm' | 'imag
   return command.length > 0 ? command : [init]
 }
 
+/** The name of a replica's program as viewers see it, if variables go into that name. Errors must not show more. */
+export function maskedProgramOf({
+  replica,
+  entrypoint = [],
+  command
+}: Pick<Declared, 'replica' | 'entrypoint' | 'command'>): string | undefined {
+  const [program] = [...entrypoint, ...command]
+  return replica !== undefined && program?.includes('${') ? program : undefined
+}
+
 export const hasTerminal = ({ replica }: Pick<Declared, 'replica'>): boolean =>
   replica?.runtime === undefined || replica.runtime.tty === true
 
