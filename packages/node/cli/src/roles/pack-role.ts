@@ -11,6 +11,8 @@ import { formatSize, HivemindError, LIMITS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import { type ArchiveEntry, writeArchive } from '../archive.ts'
 import { ENTRIES, manifestIn, type PackedPackage, PROVIDED, productionDependencies, wantedBy } from './dependencies.ts'
+import { notIgnored } from './left-out/ignore-files.ts'
+import { isInstalled, looksLikeKey, requireUnused } from './left-out/private-files.ts'
 import { readTarball, realpathIn, type TarballEntry } from './tarball.ts'
 
 export interface PackedRole {
@@ -45,10 +47,12 @@ export async function packTarball(tarball: string): Promise<PackedRole> {
   try {
     const all = (await readTarball(tarball)).filter(({ path }) => !isProvided(path))
     const entries = all.filter(({ path }) => unwantedPart(path) === null)
-    const files = entries.flatMap(entry => (entry.file === null ? [] : [{ ...entry, bytes: entry.file.length }]))
+    const { files, keys } = withoutKeys(
+      entries.flatMap(entry => (entry.file === null ? [] : [{ ...entry, bytes: entry.file.length }]))
+    )
     if (!files.some(({ path }) => ENTRIES.includes(path))) throw new Error(`it has none of ${ENTRIES.join(', ')}`)
     checkBundled(tarball, entries)
-    const leftOut = new Set(all.flatMap(({ path }) => unwantedPart(path) ?? []))
+    const leftOut = new Set([...keys, ...all.flatMap(({ path }) => unwantedPart(path) ?? [])])
     return await pack(files, linksIn(entries), [...leftOut], 'the platform that it was built on')
   } catch (cause) {
     if (cause instanceof HivemindError) throw cause
@@ -189,20 +193,61 @@ const FOR_DEVELOPMENT = /^(\.git|\.hg|\.svn|\.idea|\.vscode|\.DS_Store|.+\.swp|n
 /** The files of a role, or of a package of its workspace: what `npm pack` would take, but no secrets. */
 async function selectFiles(directory: string): Promise<Selection> {
   const manifest = manifestIn(directory)
-  if (manifest === null) return selectAll(directory)
+  const selected = await (manifest === null ? selectAll(directory) : selectListed(directory, manifest))
+  const { files, keys } = withoutKeys(selected.files.map(file => fileIn(directory, '.', file)))
+  return { files: files.map(({ path }) => path), leftOut: [...keys, ...selected.leftOut] }
+}
+
+function withoutKeys(all: readonly FoundFile[]): { readonly files: FoundFile[]; readonly keys: string[] } {
+  const { files = [], found = [] } = Object.groupBy(all, file => (looksLikeKey(file) ? 'found' : 'files'))
+  const keys = found.map(({ path }) => path)
+  requireUnused(files, keys, 'key')
+  return { files, keys }
+}
+
+async function selectListed(directory: string, manifest: object): Promise<Selection> {
   // @ts-expect-error: it has no types
   const { default: packlist } = (await import('npm-packlist')) as { default: (tree: object) => Promise<string[]> }
   // Dependencies are packed separately, and the library fails on `"bundleDependencies": true`.
   const alone = { ...manifest, bundleDependencies: [] }
   const files = await packlist({ path: directory, package: alone, isProjectRoot: true, edgesOut: new Map() })
   const isSecret = (path: string): boolean => path.split('/').some(name => SECRET.test(name))
-  return { files: files.filter(path => !isSecret(path)), leftOut: files.filter(isSecret) }
+  const listed = { files: files.filter(path => !isSecret(path)), leftOut: files.filter(isSecret) }
+  // Only without these does npm follow .gitignore, and then it takes more files than git would.
+  const hasOwnRules = 'files' in manifest || existsSync(join(directory, '.npmignore'))
+  return hasOwnRules ? listed : await withoutIgnored(directory, listed)
 }
 
-/** A directory without a package.json has no rules of its own. */
-function selectAll(directory: string): Selection {
+/** Without a package.json, nothing says which installed packages the role needs, so all of them stay. */
+async function selectAll(directory: string): Promise<Selection> {
   const isLeftOut = ({ name }: Dirent): boolean => SECRET.test(name) || FOR_DEVELOPMENT.test(name)
-  return walk(directory, entry => isLeftOut(entry) || !(entry.isFile() || entry.isDirectory()))
+  const all = walk(directory, entry => isLeftOut(entry) || !(entry.isFile() || entry.isDirectory()))
+  return await withoutIgnored(directory, all)
+}
+
+async function withoutIgnored(directory: string, all: Selection): Promise<Selection> {
+  const kept = await notIgnored(directory, ['.gitignore', '.npmignore'])
+  const { files = [], ignored = [] } = Object.groupBy(all.files, path =>
+    kept.has(path) || isInstalled(path) ? 'files' : 'ignored'
+  )
+  const wanted = await notIgnored(directory, ['.npmignore'])
+  const byGit = topmost(
+    ignored.filter(path => wanted.has(path)),
+    files
+  )
+  requireUnused(
+    files.map(file => fileIn(directory, '.', file)),
+    byGit,
+    'ignored'
+  )
+  return { files, leftOut: [...all.leftOut, ...byGit] }
+}
+
+/** Replace each path by its highest folder that has none of the kept files. */
+function topmost(paths: readonly string[], kept: readonly string[]): string[] {
+  const prefixesOf = (path: string): string[] => path.split('/').map((_, at, names) => names.slice(0, at + 1).join('/'))
+  const used = new Set(kept.flatMap(prefixesOf))
+  return [...new Set(paths.flatMap(path => prefixesOf(path).find(prefix => !used.has(prefix)) ?? []))]
 }
 
 /** All files of an installed package. Its dependencies have their own places. */

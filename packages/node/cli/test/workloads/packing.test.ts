@@ -93,6 +93,50 @@ t.test('secrets and files for development are left out, and named', async t => {
   t.same(readdirSync(await unpacked(t, root)).sort(), ['data', 'index.js'])
 })
 
+const PRIVATE_KEY = `-----BEGIN PRIVATE KEY-----\n${'A'.repeat(64)}\n-----END PRIVATE KEY-----`
+
+for (const manifest of [{}, { 'package.json': '{"files":["*"]}' }])
+  t.test(`keys and tokens are left out ${'package.json' in manifest ? 'with' : 'without'} a package.json`, async t => {
+    const keys = {
+      's3.env': 'A=1',
+      'web.token': 'x',
+      'privkey.pem': 'x',
+      'account.json': JSON.stringify([PRIVATE_KEY])
+    }
+    const kept = { 'ca.pem': '-----BEGIN CERTIFICATE-----', 'index.js': '', 'token.js': '', ...manifest }
+    t.same(readdirSync(await unpacked(t, place(t, { ...keys, ...kept }))).sort(), Object.keys(kept).sort())
+  })
+
+t.test('what git ignores is left out, except for installed packages and what .npmignore asks for', async t => {
+  const root = place(t, {
+    'index.js': "import './dist/main.js'; process.stdin.on('data', () => {})",
+    '.gitignore': 'dist/\nnode_modules/\ndata/\n*.sql',
+    '.npmignore': '!dist',
+    'dist/main.js': '',
+    'data/customers': '',
+    'dist/data/customers': '',
+    'dump.sql': '',
+    ...installed('node_modules/left-pad', '')
+  })
+  t.same((await packRole(root)).notes, ['left out: dump.sql, data, dist/data'])
+  const to = await unpacked(t, root)
+  t.same(readdirSync(to).sort(), ['.gitignore', '.npmignore', 'dist', 'index.js', 'node_modules'])
+  t.same(readdirSync(join(to, 'dist')), ['main.js'])
+})
+
+t.test('an exception in .gitignore does not bring back an ignored folder of a package', async t => {
+  const files = { 'index.js': '', 'package.json': '{}', '.gitignore': 'data/\n!example.txt', 'data/customers': '' }
+  t.same(readdirSync(await unpacked(t, place(t, files))).sort(), ['index.js', 'package.json'])
+})
+
+t.test('a file that the code uses is not left out unnoticed', async t => {
+  const built = { 'index.js': "await import('./dist/main.js')", '.gitignore': 'dist', 'dist/main.js': '' }
+  await t.rejects(packRole(place(t, built)), { message: 'index.js uses dist, which is listed in .gitignore' })
+  const keyed = { 'index.js': "read(join(import.meta.dirname, 's3.env'))", 's3.env': 'A=1' }
+  await t.rejects(packRole(place(t, keyed)), { message: 'index.js uses s3.env, which looks like a key' })
+  await t.resolves(packRole(place(t, { ...keyed, '.npmignore': 's3.env' })))
+})
+
 t.test('packages whose native code was built here are named', async t => {
   const root = place(t, {
     'index.js': '',
