@@ -41,6 +41,10 @@ function checkShippedOwner(event: string, { type, body }: Content): ErrorDetails
 function checkPayload({ id, schema }: EventType, payload: unknown): ErrorDetails | null {
   const wrong = mismatchIn(schema, payload, 'payload')
   if (wrong === null) return null
+  if (wrong.isUnknown) {
+    const hint = 'Leave the field out, or first add it to the type. A z.looseObject in a type accepts any field.'
+    return errorOf('HIVE_EVENT_INVALID', `${wrong.field} is not a field of ${id}`, { hint })
+  }
   return errorOf('HIVE_EVENT_INVALID', `${wrong.field} of ${id} is ${shown(wrong.found)}, expected ${wrong.expected}`)
 }
 

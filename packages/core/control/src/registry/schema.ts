@@ -24,6 +24,8 @@ export interface Mismatch {
   readonly field: string
   readonly found: unknown
   readonly expected: string
+  /** The schema does not name the field. Its value may be a password, so it is not in `found`. */
+  readonly isUnknown?: true
 }
 
 export const TEXT_FORMAT = 'storable-text'
@@ -201,8 +203,8 @@ export function mismatchInDefinition(schema: Schema, definition: unknown, field 
 }
 
 /**
- * The first field of a value that does not match; null if all do. Unknown fields are accepted. An event can be far
- * larger than a definition, so this copies nothing, and visits the fields of the value instead of those of the schema.
+ * The first field of a value that does not match; null if all do. An event can be far larger than a definition, so this
+ * copies nothing, and visits the fields of the value instead of those of the schema.
  */
 export function mismatchIn(schema: Schema, found: unknown, field: string): Mismatch | null {
   const expected = expectationOf(schema, found)
@@ -225,7 +227,12 @@ function mismatchInObject(schema: Schema, found: Record<string, unknown>, field:
   for (const name of lookupOf(schema).required)
     if (!Object.hasOwn(found, name)) return { field: `${field}.${name}`, found: undefined, expected: 'a value' }
   for (const name of Object.keys(found)) {
-    const inner = Object.hasOwn(properties, name) ? mismatchIn(properties[name] as Schema, found[name], name) : null
+    const isNamed = Object.hasOwn(properties, name)
+    if (!isNamed && schema.additionalProperties === false && found[name] !== undefined) {
+      const unknown = FIELD.test(name) ? name : shown(name)
+      return { field: `${field}.${unknown}`, found: undefined, expected: 'no such field', isUnknown: true }
+    }
+    const inner = isNamed ? mismatchIn(properties[name] as Schema, found[name], name) : null
     if (inner !== null) return { ...inner, field: `${field}.${inner.field}` }
   }
   return null

@@ -163,5 +163,8 @@ function inSubset(dialect: Dialect, schema: JsonSchema): JsonSchema {
   }
   if (result.type === 'object' && typeof others !== 'object' && !dialect.allowsUnknownFields)
     result['additionalProperties'] = false
+  // The agent closes the other objects of a new type of events, and removes this mark.
+  if (properties !== undefined && typeof others === 'object' && dialect.allowsUnknownFields)
+    result['additionalProperties'] = true
   return result
 }

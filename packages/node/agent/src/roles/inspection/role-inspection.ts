@@ -15,6 +15,7 @@ import {
 } from '@hivemind/role/protocol'
 import { supportsInitialConfig } from '../../compat.ts'
 import { warningOf } from '../../warning-types.ts'
+import { withClosedEvents } from '../code/closed-events.ts'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
 import { reviewSchemas } from '../code/schema-agreement.ts'
 import { setProcessTimeout, threadStateOf } from '../process/hang-detector.ts'
@@ -87,9 +88,14 @@ export class RoleInspection {
     const hello = await this.#load(source, config, user, runsHere)
     if (hello.flaw !== undefined && this.#isNewVersion(source, hello.manifest))
       throw new HivemindError(roleErrorOf('HIVE_ROLE_MANIFEST', hello.flaw))
-    const found = descriptionOf(hello)
+    const found = this.#descriptionOf(source, hello)
     const warnings = reviewSchemas(this.#options.control(), { ...found, source }, hello.disagreements ?? [])
     return warnings.length === 0 ? found : { ...found, warnings: warningOf('consumer-may-stop', warnings) }
+  }
+
+  #descriptionOf(source: Role['source'], hello: Hello): RoleDescription {
+    const found = descriptionOf(hello)
+    return shippedRoleAt(source) === undefined ? withClosedEvents(this.#options.control(), found) : found
   }
 
   /** New settings and a rollback bring no new version. Under `role dev`, each save does. */
@@ -158,7 +164,7 @@ export class RoleInspection {
   ): Promise<RoleExamination> {
     const runsHere = runsOn(this.#options.control(), role, this.#options.self.id)
     const hello = await this.#load(role.source, role.config, role.user, runsHere)
-    const found = descriptionOf(hello)
+    const found = this.#descriptionOf(role.source, hello)
     const fits = found.name === role.id && isCompatible(found.version, role.version)
     return { ...found, fits, undeclared: hello.undeclared ?? [] }
   }
