@@ -55,7 +55,7 @@ async function plantCanaries(): Promise<void> {
   writeFileSync(source, roleSource())
   await site.a.run('secret set password --roles leaky', { input: canary('secret') })
   const lines = [
-    `role enable ${source} --on c --detach --timeout 60s --set url=https://ann:${canary('role setting')}@db.invalid/`,
+    `role enable ${source} --on c --detach --timeout 60s --set url=https://ann:${canary('role setting')}@db.invalid/ --accept reveals:leaky/url,reveals:leaky/server`,
     `process add leaky --on c --set key=${canary('process setting')}`,
     `task run leaky fail --detach --input {"key":"${canary('task input')}"}`,
     `resource create note one --definition {"text":"${canary('resource')}"} --reason ${canary('reason')}`,

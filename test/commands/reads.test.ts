@@ -155,7 +155,7 @@ t.test('a read of another node has the rights of its caller', async t => {
     ['gate keys', 'b     b', ['admin@c', 'admin@laptop']],
     ['gate own', '"at"', []],
     ['process logs b.bell-1', 'rings', callers.slice(1)],
-    ['role logs gate', 'b: printed', callers],
+    ['role logs gate', 'b: printed', ['admin@c', 'admin@laptop']],
     ['role logs gate --json', 'opened', ['admin@c', 'admin@laptop']]
   ] as const) {
     const readers: string[] = []

@@ -56,7 +56,7 @@ t.test('a voter whose teardown fails stays, serves nothing after a crash, and le
 
 t.test('an update of the role repairs a teardown, and the end of the drain sets the node up again', async t => {
   const c = await serving('c')
-  await site.a.run('role update host-setup --set secret=missing')
+  await site.a.run('role update host-setup --set secret=missing --accept reveals:host-setup/secret')
   t.match(await c.try('leave --yes'), { code: 6, stderr: /skips:host-setup.*missing/ })
   await site.a.run('role update host-setup --set secret=registry')
   await until('the teardown', () => setup.journal('c') === 'setup serve stop teardown')

@@ -158,6 +158,15 @@ export const AGENT = casesOf('agent', [
     compute: () => readProblems('pages', Array(ROLE_PROBLEMS_MAX + 1).fill(roleIn('refused')[0]))
   },
   {
+    raises: ['role-reveals-secret'],
+    input: 'recovery.key',
+    values: { NAME: 'smtp' },
+    compute: () =>
+      clusterFindings(
+        controlWith({ jobs: mapOf({ mail: { id: 'mail', task: { role: 'pages', input: { token: 'a1' } } } }) })
+      )
+  },
+  {
     raises: ['rotation-unfinished', 'recovery-key-unseen'],
     input: 'recovery.key',
     compute() {

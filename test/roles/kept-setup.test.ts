@@ -16,11 +16,11 @@ const site = await startSite({ t, nodes: { a: {}, b: { voter: false } } })
 const { a } = site
 chmodSync(site.directory, 0o755)
 
-const SETTINGS = `token: z.string(), price: z.int().default(1), deny: z.array(z.string()).optional(),
+const SETTINGS = `label: z.string(), price: z.int().default(1), deny: z.array(z.string()).optional(),
   smtp: z.object({ host: z.string().default(''), port: z.int().default(25) }).prefault({})`
 const LOSSES = `losses(change, _view, config) {
-  if (config.token === 'hang') for (const end = Date.now() + 6_000; Date.now() < end; );
-  if (change.type === 'disabled' && config.token === 'guard') return [{ kind: 'opens', name: 'gate', text: 'opens it' }]
+  if (config.label === 'hang') for (const end = Date.now() + 6_000; Date.now() < end; );
+  if (change.type === 'disabled' && config.label === 'guard') return [{ kind: 'opens', name: 'gate', text: 'opens it' }]
   if (change.type !== 'settings' || config.deny === undefined || change.config.deny !== undefined) return []
   return [{ kind: 'opens', name: 'till', text: 'admits everybody' }]
 }`
@@ -45,11 +45,11 @@ async function setup() {
 }
 
 const first = release('1.0.0')
-const config = { token: 'x', price: 5, smtp: { host: 'mail', port: 587 } }
+const config = { label: 'x', price: 5, smtp: { host: 'mail', port: 587 } }
 const kept = { config, members: ['b'], user: 'nobody' }
 
 t.test('a second role enable keeps the settings, account and nodes that it does not name', async t => {
-  await a.run(`role enable ${first} --on b --user nobody --detach --set token=x --set price=5 --set smtp.host=mail`)
+  await a.run(`role enable ${first} --on b --user nobody --detach --set label=x --set price=5 --set smtp.host=mail`)
   await a.run(`role enable ${first} --detach --set smtp.port=587`)
   t.strictSame(await setup(), kept)
   await a.run(`role enable ${release('1.0.1')} --detach`)
@@ -66,7 +66,7 @@ t.test('a disabled role gets its setup back', async t => {
 })
 
 t.test('a role that gets a new name is refused without its account', async t => {
-  const line = `role enable ${release('1.0.0', '', 'register')} --detach --set token=x`
+  const line = `role enable ${release('1.0.0', '', 'register')} --detach --set label=x`
   t.match(await a.try(line), { code: 6, stderr: /instead of nobody.*--accept unprotects:register/s })
   await a.run(`${line} --user nobody`)
   await a.run('role disable register --yes')
@@ -76,32 +76,32 @@ t.test('a role that gets a new name is refused without its account', async t => 
 t.test('a reset or a file that drops the account is refused unless it is accepted', async t => {
   const file = site.write(
     'hivemind.yaml',
-    `hivemind: 1\nroles:\n  till:\n    directory: ${first}\n    settings: { token: x }\n`
+    `hivemind: 1\nroles:\n  till:\n    directory: ${first}\n    settings: { label: x }\n`
   )
-  const reset = `role enable ${first} --reset --set token=x --detach`
+  const reset = `role enable ${first} --reset --set label=x --detach`
   for (const line of [`${reset} --yes`, `${reset} --dry-run`, `apply -f ${file} --yes`, `plan -f ${file}`])
     t.match(await a.try(line), { code: 6, stderr: '--accept unprotects:till' }, line)
   t.strictSame(await setup(), kept)
   await a.run(`apply -f ${file} --yes --accept unprotects:till`)
   t.strictSame(await setup(), {
-    config: { token: 'x', price: 1, smtp: { host: '', port: 25 } },
+    config: { label: 'x', price: 1, smtp: { host: '', port: 25 } },
     members: [],
     user: null
   })
 })
 
 t.test('a rollback undoes the settings of its release, and keeps later changes', async t => {
-  await a.run(`role update till ${release('2.0.0', 'tax: z.int().default(0)')} --set smtp.port=465 --set token=y`)
+  await a.run(`role update till ${release('2.0.0', 'tax: z.int().default(0)')} --set smtp.port=465 --set label=y`)
   await a.run('role update till --set price=7 --set tax=19 --set smtp.host=relay --set deny=["10.0.0.1"]')
   t.match(await a.try('role update till --rollback'), { code: 0, stderr: 'drops the setting tax=19' })
-  t.strictSame((await setup()).config, { token: 'x', price: 7, deny: ['10.0.0.1'], smtp: { host: 'relay', port: 25 } })
+  t.strictSame((await setup()).config, { label: 'x', price: 7, deny: ['10.0.0.1'], smtp: { host: 'relay', port: 25 } })
 })
 
 t.test('the agent refuses new settings and a departure for the losses of the role', async t => {
   const params = { name: 'till' }
   const refusal = (name: string) => ({ code: 'HIVE_LOSS_REFUSED', details: { losses: [{ kind: 'opens', name }] } })
-  await t.rejects(a.client.call('role-update', { params, body: { config: { token: 'x' } } }), refusal('till'))
-  await a.run('role update till --unset deny --set token=guard --accept opens:till')
+  await t.rejects(a.client.call('role-update', { params, body: { config: { label: 'x' } } }), refusal('till'))
+  await a.run('role update till --unset deny --set label=guard --accept opens:till')
   await t.rejects(a.client.call('role-disable', { params, query: {} }), refusal('gate'))
   await t.rejects(a.client.call('role-update', { params, body: { nodes: { members: ['a'] } } }), refusal('gate'))
   await a.run('role update till --on a --yes --accept opens:gate')
@@ -124,12 +124,12 @@ t.test('a rollback of settings alone keeps their protection too', async t => {
 })
 
 t.test('an admin can change, roll back and disable a role that hangs', async t => {
-  await a.run('role update till --set token=hang')
+  await a.run('role update till --set label=hang')
   const hasty = a.client.call('role-disable', { params: { name: 'till' }, query: {} }, { deadlineMs: 2_000 })
   await t.rejects(hasty, { code: 'HIVE_ROLE_UNCHECKED', details: { hint: /7 seconds/ } }, 'but not in a shorter time')
   await a.run('role enable', first, '--set', 'price=9', '--detach')
-  t.match(await setup(), { config: { token: 'hang', price: 9 } })
-  const body = { config: { token: 'x' }, rollback: true, dryRun: true }
+  t.match(await setup(), { config: { label: 'hang', price: 9 } })
+  const body = { config: { label: 'x' }, rollback: true, dryRun: true }
   const { item } = await a.client.call('role-update', { params: { name: 'till' }, body }, { deadlineMs: 60_000 })
   t.notOk(item.role.config?.['deny'], 'a rollback goes on without its answer')
   await a.run('role disable till --yes')
@@ -143,7 +143,7 @@ t.test('an admin can change, roll back and disable a role that crashes, and remo
     await a.run('role restart till --detach')
     await until('its crash', async () => JSON.stringify(await a.problems()).includes('exited with code 1'))
   }
-  await a.run(`role enable ${first} --reset --on b --set token=guard`)
+  await a.run(`role enable ${first} --reset --on b --set label=guard`)
   await a.run(`role update till ${crashing}`)
   await crash()
   await a.run('role update till --rollback')

@@ -98,16 +98,15 @@ const VARIABLE =
 const INDIRECT = /^(\$+\(|`|<[\w -]+>$|\(hidden\)$|--?[a-z][a-z-]*(=|$)|secret:[\w.-]+$)/
 const PATH = /^(file:\/*|@)?(\.{1,2}|~|\/(etc|run|var|home|root|srv|opt|usr|mnt|tmp|dev|data|app|certs?|secrets?))\//
 const KEY_FILE = /^[\w./-]{1,200}\.(pem|key|crt|pub|json|txt|env)$/
-const HASH_OR_PUBLIC_KEY =
-  /^(\$(2[abxy]|[156y]|apr1|argon2id?|scrypt)\$|sha(256|512):|(ssh|ecdsa|sk)-[\w@.-]{1,60} AAAA|-----BEGIN (PUBLIC|CERT))/
+const HASH = /^(\$(2[abxy]|[156y]|apr1|argon2id?|scrypt)\$|sha(256|512):)/
+const PUBLIC_KEY = /^((ssh|ecdsa|sk)-[\w@.-]{1,60} AAAA|-----BEGIN (PUBLIC|CERT))/
 
 const looksRandom = (text: string): boolean => /^[\w+/=-]{20,}$/.test(text) && /\d/.test(text) && /[a-z]/i.test(text)
 
 /** Whether a value in the place of a secret is not the secret itself. */
 function isHarmless(written: string, isReference: IsReference): boolean {
   const text = written.trim().replace(/^["']|["']$/g, '')
-  if (isReference(text) || [SWITCH, INDIRECT, PATH, KEY_FILE, HASH_OR_PUBLIC_KEY].some(one => one.test(text)))
-    return true
+  if (isReference(text) || [SWITCH, INDIRECT, PATH, KEY_FILE, HASH, PUBLIC_KEY].some(one => one.test(text))) return true
   const rest = text.replace(/^(basic|bearer|token) /i, '').replaceAll(VARIABLE, '')
   return /^["';:\s\\]*$/.test(rest) || (rest.startsWith('/') && text.startsWith('$'))
 }
@@ -157,13 +156,17 @@ export const findSecrets = (value: unknown, isReference: IsReference = () => fal
 
 /** As `findSecrets`, but without the secrets that a stored value reveals already, wherever they are in it. */
 export function findNewSecrets(value: unknown, stored: unknown): string[] {
-  const known = new Set([...secretsByPath(stored, () => false).values()].flat())
-  return [...secretsByPath(value, () => false)].flatMap(([path, secrets]) =>
+  const known = new Set([...secretsByPath(stored).values()].flat())
+  return [...secretsByPath(value)].flatMap(([path, secrets]) =>
     secrets.every(secret => known.has(secret)) ? [] : path
   )
 }
 
-function secretsByPath(value: unknown, isReference: IsReference): ReadonlyMap<string, readonly string[]> {
+/** As `findSecrets`, with the secrets at each path. */
+export function secretsByPath(
+  value: unknown,
+  isReference: IsReference = () => false
+): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, readonly string[]>()
   const add = (path: string, secrets: readonly string[]): unknown => secrets.length > 0 && found.set(path, secrets)
   /** @param name - the field or option that says what the value is */

@@ -12,6 +12,7 @@ import {
   isUnreachable,
   missingCapabilities,
   presentSecretKey,
+  processesOf,
   type Resource,
   type Role,
   resourcesOfKind,
@@ -22,6 +23,7 @@ import {
   worksOn
 } from '@hivemind/control'
 import { type BrokenLink, obstacleToHolding } from '@hivemind/kernel'
+import { secretsIn } from '../admission/revealed-secrets.ts'
 import { consumersOf, versionsOf } from '../events/type-users.ts'
 import { heldWork, namesOfHeld } from '../recovery/held-work.ts'
 import type { Finding } from './finding.ts'
@@ -56,12 +58,34 @@ export const clusterFindings = (
   ...unattendedKinds(control),
   ...SHIPPED_ROLES.flatMap(role => eventsOff(control, role)),
   ...manyJoinTokens(control),
+  ...revealedSecrets(control),
   ...[...control.roles.values()].flatMap(role => [
     ...missingHolder(control, role, cutOff, links),
     ...stoppedUpdate(control, role),
     ...missingProviders(control, role)
   ])
 ]
+
+/** One problem for each role, because the role must change to read a secret. */
+function revealedSecrets(control: Control): readonly Finding[] {
+  const placesIn = (role: string, fields: object, place: (path: string) => string) =>
+    secretsIn(control, fields).map(path => ({ role, place: place(path) }))
+  const found = [
+    ...[...control.roles.values()].flatMap(({ id, config, processes = [] }) => [
+      ...placesIn(id, config, path => `the setting ${path}`),
+      ...processes.flatMap(template => placesIn(id, template, path => `${path} of the template ${template.name}`))
+    ]),
+    ...[...control.jobs.values()].flatMap(({ id, task }) =>
+      placesIn(task.role, task.input, path => `${path} of the cron job ${id}`)
+    ),
+    ...processesOf(control).flatMap(({ resource, definition }) =>
+      placesIn(definition.role, definition.settings, path => `${path} of the process ${resource.name}`)
+    )
+  ]
+  return [...Map.groupBy(found, ({ role }) => role)].map(([role, all]) =>
+    finding('role-reveals-secret', `role/${role}`, { role, places: all.map(({ place }) => place) })
+  )
+}
 
 const nameOf = ({ members }: Control, id: NodeId): string => members.get(id)?.name ?? id
 

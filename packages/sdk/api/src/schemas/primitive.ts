@@ -1,5 +1,15 @@
 /** Schemas that the routes of many nouns share: numbers, names, times, and the most common parts of requests. */
-import { LIMITS, LOSS_LIMITS, NAMES, type NameForm, tagProblem, valueFlaw } from '@hivemind/base'
+import {
+  findSecrets,
+  LIMITS,
+  LOSS_LIMITS,
+  maskSecrets,
+  NAMES,
+  type NameForm,
+  tagProblem,
+  valueFlaw
+} from '@hivemind/base'
+
 import * as z from 'zod'
 
 export const index = z
@@ -27,9 +37,10 @@ export const acceptQuery = z
   .string()
   .meta({ description: 'The losses that the change may cause, separated by commas.' })
 
-/** The reason for a change, as free text. */
+/** The reason for a change, as free text. A password in it is masked, because a refusal could delay a revocation. */
 export const reason = z
   .string()
+  .overwrite(text => (findSecrets(text).length === 0 ? text : maskSecrets(text, '(hidden)')))
   .refine(text => Buffer.byteLength(text) <= LIMITS.reasonBytesMax, `has more than ${LIMITS.reasonBytesMax} bytes`)
   .meta({ maxLength: LIMITS.reasonBytesMax })
 

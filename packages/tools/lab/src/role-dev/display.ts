@@ -1,6 +1,14 @@
 /** What `role dev` prints: how to reach its cluster, each load, and the log of the role. With JSON, a line for each. */
 
-import { announcementLine, type ErrorDetails, relayedWarnings, shellWord, warningLine } from '@hivemind/base'
+import {
+  announcementLine,
+  type ErrorDetails,
+  lossId,
+  lossRefusal,
+  relayedWarnings,
+  shellWord,
+  warningLine
+} from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { formatDuration, printable, type Result } from '@hivemind/command/output'
 import { roleMessageLines } from '@hivemind/command/roles'
@@ -107,7 +115,9 @@ export class Display {
     progress.hint(`waiting for the next save${this.#loaded === null ? '' : '; the previous code keeps running'}`)
   }
 
-  #hintOf({ code, hint }: ErrorDetails): string {
+  #hintOf({ code, hint, losses }: ErrorDetails): string {
+    if (losses !== undefined)
+      return lossRefusal(losses, `If you mean this, start again with: --accept ${losses.map(lossId).join(',')}`).hint
     if (code === 'HIVE_ROLE_LOAD') return 'Correct the code.'
     if (code === 'HIVE_KIND_IN_USE') return `Start role dev again for an empty cluster, or keep the resources: ${hint}`
     if (code !== 'HIVE_ROLE_CONFIG') return hint

@@ -34,10 +34,21 @@ export class Reloader {
   /** The types whose declarations were removed since the last load. */
   readonly #replaced = new Set<string>()
   readonly #withdrawn: (reason: string) => void
+  readonly #accept: string[]
 
-  /** @param withdrawn - called when the role was disabled, so that it can declare a type of events anew */
-  constructor(client: Client, path: string, given: Settings, withdrawn: (reason: string) => void) {
+  /**
+   * @param accepted - the losses that the user has accepted
+   * @param withdrawn - called when the role was disabled, so that it can declare a type of events anew
+   */
+  constructor(
+    client: Client,
+    path: string,
+    given: Settings,
+    accepted: Iterable<string>,
+    withdrawn: (reason: string) => void
+  ) {
     this.#withdrawn = withdrawn
+    this.#accept = [...accepted]
     this.#client = client
     this.#source = { type: 'path', at: path }
     this.#given = given
@@ -89,7 +100,7 @@ export class Reloader {
   }
 
   async #enable(): Promise<Loaded> {
-    const body = { source: this.#source, config: this.#given, reset: ['settings' as const] }
+    const body = { source: this.#source, config: this.#given, reset: ['settings' as const], accept: this.#accept }
     const {
       item: { role, index }
     } = await this.#client.call('role-enable', { body }, { deadlineMs: LOADING_MS })

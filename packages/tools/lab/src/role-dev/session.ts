@@ -39,7 +39,9 @@ export async function developRole(context: Context, options: RoleDevOptions): Pr
     context.closing.push(() => saves.close())
     display.started(dataDir, inspectorPort)
     const stop = AbortSignal.any([context.io.stop, ended])
-    const reloader = new Reloader(client, options.path, options.config, reason => display.withdrawn(reason))
+    const reloader = new Reloader(client, options.path, options.config, context.accepted, reason =>
+      display.withdrawn(reason)
+    )
     await reloadAtSaves({ context, display, saves, reloader }, stop)
     if (!context.io.stop.aborted) ended.throwIfAborted()
     return EXIT.ok

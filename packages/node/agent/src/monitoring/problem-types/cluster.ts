@@ -227,6 +227,22 @@ export const CLUSTER_TYPES = {
     ]
   }),
 
+  'role-reveals-secret': defineProblem({
+    about: ['role'],
+    reporter: 'voter',
+    severity: 'warning',
+    afterMs: 0,
+    meaning: 'A setting, process or cron job of a role has a value that looks like a secret. Every viewer can read it.',
+    advice: 'Change that secret, store the new one with `secret set`, and remove the old one.',
+    cause: ({ role, places }: { role: string; places: readonly string[] }) =>
+      `every viewer can read what looks like a secret of role ${role}: ${someNames(places)}`,
+    remedy: ({ role }) => [
+      step('Change that secret where it was issued, because the log keeps the old value.'),
+      step('Store the new one for the role to read (', hivemind`secret set NAME --roles ${role}`, '),'),
+      step('and remove the old one from the role')
+    ]
+  }),
+
   'recovery-key-unseen': defineProblem({
     about: ['secrets'],
     reporter: 'voter',

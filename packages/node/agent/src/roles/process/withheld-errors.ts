@@ -12,14 +12,17 @@ import type { NodeServices } from './node-services.ts'
 export const isOfTeam = ({ id, source }: Pick<Role, 'id' | 'source'>): boolean =>
   shippedRoleOf(id, source) === undefined
 
-/** Keep an error on this node. @returns the text for the log, which is `summary` unless the role is a shipped one */
+/** The last lines of output follow this text. */
+const EXITS = /^it exited \d+ times(: it (exited with code \d+|was ended by SIG\w+))?/
+
+/** Keep an error on this node. @returns the text for the log: `summary`, or an error that a shipped role has worded */
 export type Withhold = (role: string, subject: string, error: string, summary: string) => string
 
 export const withholding =
   ({ control, keepError }: Pick<NodeServices, 'control' | 'keepError'>): Withhold =>
   (name, subject, error, summary) => {
     const role = control().roles.get(name)
-    if (role !== undefined && !isOfTeam(role)) return error
+    if (role !== undefined && !isOfTeam(role) && !EXITS.test(error)) return error
     keepError(name, subject, error)
     return summary
   }
@@ -27,6 +30,11 @@ export const withholding =
 export const taskSubject = (task: string, attempt: number): string => `task ${task} ${attempt}`
 export const updateSubject = (revision: number): string => `update ${revision}`
 export const TEARDOWN_SUBJECT = 'teardown'
+
+export const HIDDEN_OUTPUT = '(hidden: only operators and admins can read what a role prints or throws)'
+/** Any role may print a password, and Node prints all properties of an error that ends the process. */
+export const withoutOutput = (lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : [HIDDEN_OUTPUT]
 
 export const FAILED_ACTION = 'the action threw an error'
 export const STOPPED_ACTION = 'it was stopped while it ran'
@@ -44,10 +52,14 @@ export function withoutStartError(text: string): string {
   return code in START_ERRORS ? `${code}: ${START_ERRORS[code]}` : text
 }
 
+/** Why a role could not clean up, without what it has thrown or printed. */
+export const cleanupSummary = (problem: string): string =>
+  problem === '' || withoutStartError(problem) !== problem ? withoutStartError(problem) : HIDDEN_OUTPUT
+
 /** Why an update has failed, up to where the words of the role begin. */
 export function updateSummary(problem: string): string {
   if (problem.startsWith('HIVE_')) return withoutStartError(problem)
-  const [exits] = /^it exited \d+ times: it (exited with code \d+|was ended by SIG\w+)/.exec(problem) ?? []
+  const [exits] = EXITS.exec(problem) ?? []
   return exits ?? problem.replace(/: .*/s, '')
 }
 

@@ -27,7 +27,7 @@ import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import type { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, mayRun, mayWork, StateSender } from '../process/state-updates.ts'
-import { isOfTeam, withoutErrors } from '../process/withheld-errors.ts'
+import { isOfTeam, withoutErrors, withoutOutput } from '../process/withheld-errors.ts'
 import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
 import { ProgressWatch } from './progress-watch.ts'
 import { launchRole } from './role-launch.ts'
@@ -299,10 +299,12 @@ export class RoleSupervisor {
     return { ...about, views: this.canAct ? await this.#viewProgress.ask() : 'working' }
   }
 
-  /** @param withErrors - whether it may have what the code of a team's role has thrown */
+  /** @param withErrors - whether it may have the role's output, and what the code of a team's role has thrown */
   localStatus(withErrors = false): LocalRoleStatus {
     const isWhole = withErrors || !isOfTeam(this.#desired.role)
-    return isWhole ? this.#statusWith(this.#progress.problem) : withoutErrors(this.#statusWith(this.#progress.summary))
+    const { problem, summary } = this.#progress
+    const status = isWhole ? this.#statusWith(problem) : withoutErrors(this.#statusWith(summary))
+    return withErrors ? status : { ...status, words: withoutOutput(status.words) }
   }
 
   #statusWith(reported: string): LocalRoleStatus {

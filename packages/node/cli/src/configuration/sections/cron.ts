@@ -6,7 +6,8 @@
  * so that it does not claim a later job of the same name.
  */
 import type { CronJob } from '@hivemind/api'
-import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
+import { HivemindError, LIMITS, lossId, NAMES } from '@hivemind/base'
+
 import { errorOf } from '@hivemind/command'
 import {
   type Change,
@@ -21,6 +22,7 @@ import {
   type Spec,
   sourceTags
 } from '@hivemind/command/configuration'
+import { tryAccepting } from '@hivemind/command/input'
 import { dryRunOf } from '@hivemind/command/output'
 import * as z from 'zod'
 import { jsonObject, nodesField, requireNodes } from './fields.ts'
@@ -90,7 +92,7 @@ function fieldsOf({ schedule, zone, task, catchUp, overlaps, jitterMs, paused }:
   }
 }
 
-async function add(name: string, spec: Spec, { client, reason, isDryRun }: Session) {
+async function add(name: string, spec: Spec, { client, reason, isDryRun }: Session, accept?: string[]) {
   const { schedule, zone, catchUp, overlap, jitterSeconds, nodes, hold, paused: _paused, ...task } = schema.parse(spec)
   const body = {
     name,
@@ -101,6 +103,7 @@ async function add(name: string, spec: Spec, { client, reason, isDryRun }: Sessi
     jitterMs: Math.round(jitterSeconds * 1_000),
     task: { ...task, members: nodes, holds: hold },
     reason,
+    ...(accept && { accept }),
     ...dryRunOf(isDryRun)
   }
   return (await client.call('cron-add', { body })).item
@@ -113,8 +116,10 @@ async function check(change: Change, session: Session): Promise<Outcome> {
   const { key, wanted, present } = change
   if (wanted === undefined) return {}
   requireNodes(wanted.spec, session.cluster)
-  await add(present === undefined ? key : DRY_RUN_NAME, wanted.spec, session)
-  return { notes: present !== undefined && isReplaced(change) ? ['the job is recreated, and loses its history'] : [] }
+  const name = present === undefined ? key : DRY_RUN_NAME
+  const { losses } = await tryAccepting(async accept => await add(name, wanted.spec, session, accept))
+  const notes = present !== undefined && isReplaced(change) ? ['the job is recreated, and loses its history'] : []
+  return { notes, losses }
 }
 
 async function write(change: Change, session: Session): Promise<Outcome> {
@@ -126,6 +131,9 @@ async function write(change: Change, session: Session): Promise<Outcome> {
     if (item.addedIndex !== present.version)
       throw new HivemindError(errorOf('HIVE_CLI_OUTDATED', 'it was replaced after the plan was made'))
     if (isNew) await client.call('cron-remove', { params: { name }, query: { reason } })
+    // The plan has checked the input. Without the former job, the cluster takes a password that it had for a new one.
+    if (isNew && wanted !== undefined)
+      session.context.accepted.add(lossId({ kind: 'reveals', name: `${wanted.spec['role']}/${wanted.spec['action']}` }))
   }
   if (wanted === undefined) {
     await client.call('resource-remove', { params: { name: `${RECORD_KIND}/${recordName(name)}` }, query: { reason } })

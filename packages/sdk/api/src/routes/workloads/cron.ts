@@ -3,6 +3,7 @@ import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import {
+  accept,
   byName,
   count,
   dryRun,
@@ -127,11 +128,12 @@ export const routes = {
         .max(128)
         .meta({ description: 'Cron expression with five fields, or six with seconds first, or @daily and similar.' }),
       zone: z.string().min(1).max(64).default('UTC').meta({ description: 'IANA time zone.' }),
-      task: taskBody.omit({ id: true, reason: true }),
+      task: taskBody.omit({ id: true, accept: true, reason: true }),
       catchUp: catchUp.default('last'),
       overlaps: z.boolean().default(false),
       jitterMs: z.int().min(0).max(3_600_000).default(0),
       dryRun: dryRun.optional(),
+      accept: accept.optional(),
       reason: reason.optional()
     }),
     response: one('CronJobAdded', cronAdded),

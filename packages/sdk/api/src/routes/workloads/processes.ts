@@ -2,7 +2,7 @@
 import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, place } from '../../schemas/envelope.ts'
-import { count, index, named, nodeId, reason, time } from '../../schemas/primitive.ts'
+import { accept, count, index, named, nodeId, reason, time } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { roleName } from './roles.ts'
 
@@ -139,6 +139,7 @@ export const routes = {
         .min(1)
         .max(LIMITS.rolesAtOnceMax),
       dryRun: z.boolean().default(false),
+      accept: accept.optional(),
       reason: reason.optional()
     }),
     response: one('ProcessesAdded', processesWritten),

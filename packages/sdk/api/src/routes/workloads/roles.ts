@@ -115,7 +115,9 @@ export const roleHere = z
     missingPackages: strings.default([]).meta({ description: 'System packages that it needs and the node lacks.' }),
     missingSecrets: strings.default([]).meta({ description: 'Secrets that the role requested but did not receive.' }),
     consumers: z.array(roleConsumer).optional().meta({ description: 'Absent for a role without consumers.' }),
-    words: strings.meta({ description: 'The latest lines of output.' })
+    words: strings.meta({
+      description: 'The latest lines of output. A viewer gets one line that says they are hidden.'
+    })
   })
   .meta({ id: 'RoleHere' })
 export type RoleHere = z.output<typeof roleHere>

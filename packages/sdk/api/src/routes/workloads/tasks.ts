@@ -3,6 +3,7 @@ import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import {
+  accept,
   byId,
   count,
   index,
@@ -39,6 +40,7 @@ export const taskBody = z.strictObject({
   queue: z.union([queueName, z.literal('')]).default(''),
   holds: z.boolean().default(false),
   tries: z.int().min(1).max(LIMITS.taskTriesMax).default(1),
+  accept: accept.optional(),
   reason: reason.optional()
 })
 

@@ -1,8 +1,9 @@
 /** The handlers for cron jobs, which add a task on a schedule. */
 import { randomBytes } from 'node:crypto'
 import { type CronJob as ApiCronJob, errorOf } from '@hivemind/api'
-import { canonical, HivemindError, wallMs } from '@hivemind/base'
+import { canonical, checkAccepted, HivemindError, wallMs } from '@hivemind/base'
 import { type CronJob, chooseTargets, lastFinished, resolveJobTask, runsIn, type Task } from '@hivemind/control'
+import { revealedByInput } from '../../../admission/revealed-secrets.ts'
 import { failureOf, firstFailedTarget, noteOf } from '../../../cron/results.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
@@ -50,6 +51,7 @@ export const handlers: HandlersOf<'cron'> = {
         ...(selector === '' ? {} : { selector })
       }
     }
+    checkAccepted(revealedByInput(call.node.control(), fact.task), call.body.accept)
     const entry = draft(call, 'cron-added', fact, { reason })
     const earlier = () => {
       const job = call.node.control().jobs.get(id)

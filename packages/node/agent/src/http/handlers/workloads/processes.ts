@@ -1,6 +1,7 @@
 /** The handlers for processes. The log has the desired state of a process, and its node reports the actual state. */
 import { type Process as ApiProcess, errorOf, type ProcessWritten } from '@hivemind/api'
 import {
+  checkAccepted,
   type ErrorDetails,
   HivemindError,
   type NodeId,
@@ -29,6 +30,7 @@ import {
   templateStateOf
 } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
+import { revealedByProcess, revealedByRole } from '../../../admission/revealed-secrets.ts'
 import { timeText } from '../../../os/time.ts'
 import { type ProcessStatus, readStatus } from '../../../processes/process-status.ts'
 import { requirePermission } from '../../auth/authorisation.ts'
@@ -74,6 +76,11 @@ export const handlers: HandlersOf<'processes'> = {
     const fact = await entryBodyOf(call, member, roles)
     const plan = planProcesses(call.node.control(), fact)
     if ('code' in plan) throw new HivemindError(plan)
+    const revealed = [
+      ...fact.enables.flatMap(version => revealedByRole(call.node.control(), version)),
+      ...fact.adds.flatMap(({ role, settings }) => revealedByProcess(call.node.control(), role, settings))
+    ]
+    checkAccepted(revealed, call.body.accept)
     const enabled = fact.enables.map(({ role }) => role)
     const added = { node: { id: member.id, name: member.name }, enabled }
     if (dryRun) {

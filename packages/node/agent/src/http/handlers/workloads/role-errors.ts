@@ -3,7 +3,7 @@ import { errorOf, type LedgerRow, type Reply } from '@hivemind/api'
 import { roleMessage } from '@hivemind/api/requests'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { isUnreachable, type Role } from '@hivemind/control'
-import { FAILED_ACTION, isOfTeam, taskSubject, updateSubject } from '../../../roles/process/withheld-errors.ts'
+import { FAILED_ACTION, taskSubject, updateSubject } from '../../../roles/process/withheld-errors.ts'
 import { askerOf } from '../../auth/authorisation.ts'
 import type { AnyCall, Call } from '../../call/call.ts'
 
@@ -92,7 +92,7 @@ export function withErrorsOf(ofVoter: readonly LedgerRow[] | undefined, rows: re
 /** The role with the whole reason why its update has stopped. */
 export async function withUpdateError(call: AnyCall, role: Role): Promise<Role> {
   const { id, update } = role
-  if (update?.failed == null || !isOfTeam(role)) return role
+  if (update?.failed == null) return role
   const subject = updateSubject(update.revision)
   const problem = (await keptErrors(call, update.failed.member, id, [subject])).get(subject) ?? update.failed.problem
   return { ...role, update: { ...update, failed: { ...update.failed, problem } } }

@@ -7,6 +7,7 @@ import { holdersOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { LIST_COMMANDS } from '@hivemind/role/protocol'
 import { timeText } from '../../../os/time.ts'
 import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
+import { HIDDEN_OUTPUT, withoutOutput } from '../../../roles/process/withheld-errors.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
 import { type AnyCall, type Call, type HandlersOf, list } from '../../call/call.ts'
 import { memberNamed, unknownRole } from '../../call/lookups.ts'
@@ -84,7 +85,10 @@ export const handlers: HandlersOf<'role-nodes'> = {
 }
 
 const hasError = ({ here }: RoleNode): boolean =>
-  here !== null && (here.problem !== '' || here.consumers?.some(({ state }) => state === 'failing') === true)
+  here !== null &&
+  (here.problem !== '' ||
+    here.words.includes(HIDDEN_OUTPUT) ||
+    here.consumers?.some(({ state }) => state === 'failing') === true)
 
 /** @param member - null for all holders */
 async function statusRows(call: Call<'role-nodes'>, member: NodeId | null): Promise<RoleNode[]> {
@@ -102,7 +106,7 @@ async function statusRows(call: Call<'role-nodes'>, member: NodeId | null): Prom
   const rows: RoleNode[] = []
   for await (const { node: id, part, error } of answers) {
     const { programs, ...status } = (part ?? {}) as Pick<RoleNode, 'programs'>
-    const here = part == null ? null : hereOf(status as LocalRoleStatus)
+    const here = part == null ? null : hereOf(status as LocalRoleStatus, mayReadOutput(caller))
     const row = { node: nameOf(call, id), here, ...(programs !== undefined && { programs }) }
     rows.push({ ...row, ...(error && { problem: error.message, isUnreachable: isUnreachable(node.control(), id) }) })
   }
@@ -169,15 +173,13 @@ const shownConsumer = ({ name, state, position, index, lag, entry, error }: Cons
   error
 })
 
-export const hereOf = ({
-  words,
-  missingPackages = [],
-  missingSecrets = [],
-  consumers,
-  ...status
-}: LocalRoleStatus): RoleHere => ({
+/** @param withOutput - a holder of release 0.1.8 gives its output to everybody */
+export const hereOf = (
+  { words, missingPackages = [], missingSecrets = [], consumers, ...status }: LocalRoleStatus,
+  withOutput: boolean
+): RoleHere => ({
   ...status,
-  words: [...words],
+  words: [...(withOutput ? words : withoutOutput(words))],
   missingPackages: [...missingPackages],
   missingSecrets: [...missingSecrets],
   ...(consumers && { consumers: consumers.map(shownConsumer) })

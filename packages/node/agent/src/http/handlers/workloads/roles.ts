@@ -24,13 +24,14 @@ import {
   workingHolders,
   worksOn
 } from '@hivemind/control'
+import { revealedByRole } from '../../../admission/revealed-secrets.ts'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
 import type { NextRole } from '../../../roles/code/consumer-changes.ts'
 import { entryTypeWarnings, eventLosses, eventWarnings } from '../../../roles/code/event-changes.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { requireOwnEvents, withoutEarlyEvents } from '../../../roles/code/shipped-events.ts'
-import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
+import { cleanupSummary } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed, unknownRole } from '../../call/lookups.ts'
@@ -118,7 +119,8 @@ export const handlers: HandlersOf<'roles'> = {
     const { accept } = call.body
     const settlesDebts = where.at !== role.source.at || isSameValue(fact.config, role.config)
     const consumers = await reviewConsumers(call, next, { isRollback, settlesDebts, accept })
-    const losses = [...(isRollback ? [] : consumers.losses), ...eventLosses(call.node.control(), next)]
+    const ofRelease = isRollback ? [] : [...consumers.losses, ...revealedByRole(call.node.control(), fact)]
+    const losses = [...ofRelease, ...eventLosses(call.node.control(), next)]
     if (consumers.losses.length + losses.length > 0) await tryVersion(call, 'role-update-begun', fact)
     await checkRoleLosses(call, name, { ...(!isRollback && { config: fact.config }), losses }, accept)
     const { written } = await writeVersion(call, 'role-update-begun', { ...fact, ...consumers.fields })
@@ -258,10 +260,14 @@ async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Des
   const warned = reviewEvents(call, fact, warnings)
   const settlesDebts = fact.source.at !== call.node.control().roles.get(fact.role)?.source.at
   const consumers = await reviewConsumers(call, fact, { isRollback: false, settlesDebts, accept })
-  const ofEvents = [...consumers.losses, ...eventLosses(call.node.control(), fact)]
-  if (ofEvents.length > 0) await tryVersion(call, 'role-enabled', fact)
+  const ofVersion = [
+    ...consumers.losses,
+    ...eventLosses(call.node.control(), fact),
+    ...revealedByRole(call.node.control(), fact)
+  ]
+  if (ofVersion.length > 0) await tryVersion(call, 'role-enabled', fact)
   const account = before === undefined ? formerAccount(call.node.control(), fact.role, fact) : before.user
-  const losses = [...accountLosses(fact.role, account, fact.user), ...ofEvents]
+  const losses = [...accountLosses(fact.role, account, fact.user), ...ofVersion]
   await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, accept)
   await inheritLastRuns(call, fact)
   const { written, adopted } = await writeVersion(call, 'role-enabled', { ...fact, ...consumers.fields })
@@ -313,7 +319,7 @@ export function requireRole({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, 
   const found = node.control().roles.get(name)
   if (found !== undefined) return found
   const failure = node.roleCleanupProblem(name)
-  const problem = mayReadOutput(caller) ? failure : withoutStartError(failure)
+  const problem = mayReadOutput(caller) ? failure : cleanupSummary(failure)
   if (problem === '') throw unknownRole(node.control(), name)
   throw new HivemindError(
     errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
@@ -408,7 +414,7 @@ function roleOf({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role, 
       fence: fenceOf(control, name, id) ?? 0,
       reachable: working.has(id)
     })),
-    here: here === null ? null : hereOf(here)
+    here: here === null ? null : hereOf(here, mayReadOutput(caller))
   }
 }
 

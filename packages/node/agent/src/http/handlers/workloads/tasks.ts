@@ -1,7 +1,15 @@
 /** The handlers for tasks, which run an action of a role on the nodes that hold the role. */
 import { randomBytes } from 'node:crypto'
 import { type Task as ApiTask, errorOf, type TargetState } from '@hivemind/api'
-import { canonical, HivemindError, type NodeId, parseSelector, type Selector, selects } from '@hivemind/base'
+import {
+  canonical,
+  checkAccepted,
+  HivemindError,
+  type NodeId,
+  parseSelector,
+  type Selector,
+  selects
+} from '@hivemind/base'
 import {
   ANY_HOLDER,
   blocksQueue,
@@ -18,6 +26,7 @@ import {
   type Target,
   type Task
 } from '@hivemind/control'
+import { revealedByInput } from '../../../admission/revealed-secrets.ts'
 import { timeText } from '../../../os/time.ts'
 import type { Applied } from '../../../status/local-node.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
@@ -75,6 +84,7 @@ export const handlers: HandlersOf<'tasks'> = {
     const members = any ? [] : await selectMembers(call, role)
     const wanted: EntryBodies['task-added'] = { id, role, action, input, members, any, queue, holds, triesMax: tries }
     const entry = draft(call, 'task-added', { ...wanted, ...chooseTargets(call.node.control(), wanted) }, { reason })
+    checkAccepted(revealedByInput(call.node.control(), wanted), call.body.accept)
     const written = await proposeRepeatable(call, entry, 'HIVE_TASK_TAKEN', () => {
       const task = call.node.control().tasks.get(id)
       return task !== undefined && isSameTask(call.node.control(), task, wanted) ? task.addedIndex : null
