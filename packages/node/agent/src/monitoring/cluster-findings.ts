@@ -11,8 +11,9 @@ import {
   isShutOut,
   isUnreachable,
   missingCapabilities,
+  PROCESS,
   presentSecretKey,
-  processesOf,
+  processOf,
   type Resource,
   type Role,
   resourcesOfKind,
@@ -70,15 +71,16 @@ export const clusterFindings = (
 function revealedSecrets(control: Control): readonly Finding[] {
   const placesIn = (role: string, fields: object, place: (path: string) => string) =>
     secretsIn(control, fields).map(path => ({ role, place: place(path) }))
+  const processes = [...resourcesOfKind(control, PROCESS)].flatMap(resource => processOf(resource) ?? [])
   const found = [
-    ...[...control.roles.values()].flatMap(({ id, config, processes = [] }) => [
+    ...[...control.roles.values()].flatMap(({ id, config, processes: templates = [] }) => [
       ...placesIn(id, config, path => `the setting ${path}`),
-      ...processes.flatMap(template => placesIn(id, template, path => `${path} of the template ${template.name}`))
+      ...templates.flatMap(template => placesIn(id, template, path => `${path} of the template ${template.name}`))
     ]),
     ...[...control.jobs.values()].flatMap(({ id, task }) =>
       placesIn(task.role, task.input, path => `${path} of the cron job ${id}`)
     ),
-    ...processesOf(control).flatMap(({ resource, definition }) =>
+    ...processes.flatMap(({ resource, definition }) =>
       placesIn(definition.role, definition.settings, path => `${path} of the process ${resource.name}`)
     )
   ]

@@ -45,7 +45,7 @@ t.test('the broken links of one voter are one problem', async t => {
 t.test('a holder that is cut off from the leader counts only if its role needs no lease', async t => {
   const causes = (degraded: string): readonly string[] => {
     const role = { id: 'r', holders: 1, degraded, members: ['m'], requires: [], watches: { resources: [] } }
-    const roles = new Map([['r', role]])
+    const roles = new Map([['r', { ...role, config: {} }]])
     const grants = new Map([['r/m', { role: 'r', member: 'm' }]])
     return clusterFindings({ ...start(), members, roles, grants } as never, ['m'] as never).map(({ cause }) => cause)
   }
