@@ -28,7 +28,7 @@ const ROLE = `
 import { setTimeout as delay } from 'node:timers/promises'
 import { defineAsk, defineEvent, defineRole } from '@hivemind/role'
 import { z } from 'zod'
-const ORDERED = defineEvent('ordered', { value: z.object({}) }, { needs: 'operator' })
+const ORDERED = defineEvent('ordered', { value: z.looseObject({}) }, { needs: 'operator' })
 const codeOf = work => work.then(() => 'ok', error => error.code)
 const mapOf = keys => Object.fromEntries(Array.from({ length: keys }, (_, at) => ['k' + at, 1]))
 const operator = { needs: 'operator' }
