@@ -11,7 +11,7 @@ import { formatSize, HivemindError, LIMITS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import { type ArchiveEntry, writeArchive } from '../archive.ts'
 import { ENTRIES, manifestIn, type PackedPackage, PROVIDED, productionDependencies, wantedBy } from './dependencies.ts'
-import { notIgnored } from './left-out/ignore-files.ts'
+import { ignoredBy } from './left-out/ignore-files.ts'
 import { isInstalled, looksLikeKey, requireUnused } from './left-out/private-files.ts'
 import { readTarball, realpathIn, type TarballEntry } from './tarball.ts'
 
@@ -193,7 +193,7 @@ const FOR_DEVELOPMENT = /^(\.git|\.hg|\.svn|\.idea|\.vscode|\.DS_Store|.+\.swp|n
 /** The files of a role, or of a package of its workspace: what `npm pack` would take, but no secrets. */
 async function selectFiles(directory: string): Promise<Selection> {
   const manifest = manifestIn(directory)
-  const selected = await (manifest === null ? selectAll(directory) : selectListed(directory, manifest))
+  const selected = manifest === null ? selectAll(directory) : await selectListed(directory, manifest)
   const { files, keys } = withoutKeys(selected.files.map(file => fileIn(directory, '.', file)))
   return { files: files.map(({ path }) => path), leftOut: [...keys, ...selected.leftOut] }
 }
@@ -215,24 +215,24 @@ async function selectListed(directory: string, manifest: object): Promise<Select
   const listed = { files: files.filter(path => !isSecret(path)), leftOut: files.filter(isSecret) }
   // Only without these does npm follow .gitignore, and then it takes more files than git would.
   const hasOwnRules = 'files' in manifest || existsSync(join(directory, '.npmignore'))
-  return hasOwnRules ? listed : await withoutIgnored(directory, listed)
+  return hasOwnRules ? listed : withoutIgnored(directory, listed)
 }
 
 /** Without a package.json, nothing says which installed packages the role needs, so all of them stay. */
-async function selectAll(directory: string): Promise<Selection> {
+function selectAll(directory: string): Selection {
   const isLeftOut = ({ name }: Dirent): boolean => SECRET.test(name) || FOR_DEVELOPMENT.test(name)
   const all = walk(directory, entry => isLeftOut(entry) || !(entry.isFile() || entry.isDirectory()))
-  return await withoutIgnored(directory, all)
+  return withoutIgnored(directory, all)
 }
 
-async function withoutIgnored(directory: string, all: Selection): Promise<Selection> {
-  const kept = await notIgnored(directory, ['.gitignore', '.npmignore'])
+function withoutIgnored(directory: string, all: Selection): Selection {
+  const isIgnored = ignoredBy(directory, ['.gitignore', '.npmignore'])
   const { files = [], ignored = [] } = Object.groupBy(all.files, path =>
-    kept.has(path) || isInstalled(path) ? 'files' : 'ignored'
+    isInstalled(path) || !isIgnored(path) ? 'files' : 'ignored'
   )
-  const wanted = await notIgnored(directory, ['.npmignore'])
+  const isUnwanted = ignoredBy(directory, ['.npmignore'])
   const byGit = topmost(
-    ignored.filter(path => wanted.has(path)),
+    ignored.filter(path => !isUnwanted(path)),
     files
   )
   requireUnused(

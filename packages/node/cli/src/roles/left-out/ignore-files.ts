@@ -1,37 +1,26 @@
-/** Applies files such as .gitignore to a directory, by the rules of git. */
-import { type EventEmitter, once } from 'node:events'
-import { posix } from 'node:path'
-// @ts-expect-error: it has no types
-import ignoreWalk from 'ignore-walk'
+/** Applies files such as .gitignore to the paths below a directory, by the rules of git. */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import ignore, { type Ignore } from 'ignore'
 
-/** The methods that the library offers to subclasses. */
-declare class LibraryWalker extends EventEmitter {
-  constructor(options: object)
-  start(): this
-  walkerOpt(entry: string, options: object): object
-  walker(entry: string, options: object, then: () => void): void
-  onReadIgnoreFile(file: string, text: string, then: () => void): void
-  filterEntry(entry: string, isFolder?: boolean): boolean
-}
-
-/** After any line with `!`, the library would enter ignored folders and take their files. Git never enters them. */
-class GitWalker extends (ignoreWalk.Walker as typeof LibraryWalker) {
-  override walker(entry: string, options: object, then: () => void): void {
-    new GitWalker(this.walkerOpt(entry, options)).on('done', then).start()
+/**
+ * @param names - of the files with patterns. A later one overrides an earlier one.
+ * @returns a test for paths that are relative to the directory
+ */
+export function ignoredBy(directory: string, names: readonly string[]): (path: string) => boolean {
+  const byFolder = new Map<string, Ignore>()
+  const rulesIn = (folder: string): Ignore =>
+    byFolder.getOrInsertComputed(folder, () => {
+      const files = names.map(name => join(directory, folder, name)).filter(existsSync)
+      return ignore({ ignorecase: false }).add(files.map(file => readFileSync(file, 'utf8')).join('\n'))
+    })
+  return path => {
+    const segments = path.split('/')
+    let isIgnored = false
+    for (let depth = 0; depth < segments.length; depth++) {
+      const { ignored, unignored } = rulesIn(segments.slice(0, depth).join('/')).test(segments.slice(depth).join('/'))
+      isIgnored = ignored || (isIgnored && !unignored)
+    }
+    return isIgnored
   }
-
-  /** A pattern such as `data/` applies at any depth. */
-  override onReadIgnoreFile(file: string, text: string, then: () => void): void {
-    super.onReadIgnoreFile(file, text.replace(/^(!?)([^#!/\r\n][^/\r\n]*\/)(?=[ \t]*$)/gm, '$1**/$2'), then)
-  }
-
-  override filterEntry(entry: string, isFolder = false): boolean {
-    return super.filterEntry(isFolder ? `${entry}/` : entry)
-  }
-}
-
-/** The files below a directory that these lists of patterns do not exclude. A later list overrides an earlier one. */
-export async function notIgnored(path: string, ignoreFiles: readonly string[]): Promise<ReadonlySet<string>> {
-  const [files] = (await once(new GitWalker({ path, ignoreFiles }).start(), 'done')) as [string[]]
-  return new Set(files.map(file => posix.normalize(file)))
 }
