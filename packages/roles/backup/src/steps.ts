@@ -5,9 +5,9 @@
 import { type BackupJob, type BackupPart, isMisdated } from '@hivemind/contracts'
 import type { Config } from './config.ts'
 import { presentBackups, presentSecret } from './health/generations.ts'
+import { emptiedFolders } from './keys/rotation.ts'
 import { awaitingUpload, type Moment, momentOf, uploadedBy, uploadOrders } from './release-snapshots.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
-import { emptiedFolders } from './rotation.ts'
 import { type Backup, type BackupView, CLUSTER, isRegular, type Job, newestWith, type Subject } from './view.ts'
 
 /** Each activity has its own failures and its own backoff, so that one does not hold up the others. */
