@@ -125,6 +125,9 @@ const only = (names: Input, values: Input): Input =>
 const oldOptions = (command: AnyCommand, words: Words): ReturnType<typeof readOptions> =>
   old.readOptions({ ...old.globalOptions, ...command.options }, words, command.unlisted)
 
+/** By default, these now wait ten minutes, because they drain the node and tear it down. */
+const WAIT_FOR_TEARDOWN = ['leave', 'node remove']
+
 /** Compare how both programs read a line. @returns whether it was a command of the core before */
 async function compareCore(t: Test, argv: Words): Promise<boolean> {
   const before = await attempt(async () => {
@@ -141,7 +144,9 @@ async function compareCore(t: Test, argv: Words): Promise<boolean> {
     const { options, operands } = readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
     return fits(command, operands.length) && { name: command.name, options: only(before.options, options), operands }
   })
-  t.strictSame(now, before, argv.join(' '))
+  const waits = WAIT_FOR_TEARDOWN.includes(before.name) && !argv.includes('--wait')
+  const options = waits ? { ...before.options, wait: 600_000 } : before.options
+  t.strictSame(now, { ...before, options }, argv.join(' '))
   return true
 }
 
