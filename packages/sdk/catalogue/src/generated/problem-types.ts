@@ -19,7 +19,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' cluster-size': {"about":["cluster"],"reporter":"voter"},
   ' many-join-tokens': {"about":["cluster"],"reporter":"voter"},
   ' rotation-unfinished': {"about":["secrets"],"reporter":"voter","adminOnly":true},
-  ' role-reveals-secret': {"about":["role"],"reporter":"voter"},
+  ' role-reveals-secret': {"about":["role"],"reporter":"voter","impact":"aside"},
   ' recovery-key-unseen': {"about":["secrets"],"reporter":"voter","adminOnly":true},
   ' data-directory-fails': {"about":["node"],"reporter":"own-node"},
   ' clock-differs': {"about":["node"],"reporter":"own-node"},

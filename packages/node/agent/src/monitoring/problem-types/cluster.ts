@@ -231,6 +231,7 @@ export const CLUSTER_TYPES = {
     about: ['role'],
     reporter: 'voter',
     severity: 'warning',
+    impact: 'aside',
     afterMs: 0,
     meaning: 'A setting, process or cron job of a role has a value that looks like a secret. Every viewer can read it.',
     advice: 'Change that secret, store the new one with `secret set`, and remove the old one.',
