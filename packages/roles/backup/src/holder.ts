@@ -7,7 +7,7 @@ import { type BackupContext, mayWrite, type Session, Worker } from './worker.ts'
 
 /** The limit is low because the holder is a voter, and each start of restic uses half a second of CPU for its key. */
 const RUNNING_MAX = 3
-const LOG_ONLY: ReadonlyArray<Step['type']> = ['grant', 'change-folder', 'forget-folders', 'end', 'expire']
+const LOG_ONLY: ReadonlyArray<Step['type']> = ['grant', 'forget-folders', 'end', 'expire']
 
 /** @returns null before `backup enable` */
 export async function readTarget(context: BackupContext): Promise<Target | null> {

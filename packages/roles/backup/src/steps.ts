@@ -76,8 +76,11 @@ export function* stepsFor(state: SubjectState): Generator<Step, void, void> {
   const { name, sources, backups, jobs, images, repository } = subject
   const isEmpty = [sources, backups, images.serving, awaitingUpload(subject)].every(({ length }) => length === 0)
   if (name !== CLUSTER && repository === undefined && isEmpty) return
-  if (mayWrite && keyId !== undefined) return yield { type: 'change-folder', activity: 'backup', keyId }
-  if (repository?.granted !== state.granted) return yield { type: 'grant', activity: 'backup' }
+  const isGranted = repository?.granted === state.granted
+  // Restores need new keys at once, but a new subject needs none for a folder that it will not use.
+  if (mayWrite && keyId !== undefined && (isGranted || repository === undefined))
+    return yield { type: 'change-folder', activity: 'backup', keyId }
+  if (!isGranted) return yield { type: 'grant', activity: 'backup' }
   for (const [first, ...others] of Map.groupBy(jobs, ({ run }) => run.name).values())
     if (first !== undefined) yield* follow([first, ...others], state)
   const isIdle = (activity: Activity): boolean => !jobs.some(job => activityOf(job) === activity)

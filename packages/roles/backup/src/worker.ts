@@ -266,7 +266,7 @@ export class Worker {
       case 'grant':
         return await this.#grants.write()
       case 'change-folder':
-        return await this.#changeFolder(step.keyId)
+        return await this.#changeFolder(step.keyId, store)
       case 'forget-folders':
         return await this.#grants.forgetFolders(step.folders)
       case 'order':
@@ -292,9 +292,14 @@ export class Worker {
     }
   }
 
-  /** What this worker knows about the old folder says nothing about the new one. */
-  async #changeFolder(keyId: string): Promise<void> {
-    await this.#grants.changeFolder(keyId, this.reader.damage !== undefined)
+  async #changeFolder(keyId: string, store: Store): Promise<void> {
+    // The old folder is checked first, because a new one would hide that its disk is not mounted.
+    if (this.reader.damage === undefined && presentBackups(this.subject).length > 0) {
+      this.#isOpen = false
+      await this.#open(store)
+      await this.#list(store)
+    }
+    await this.#grants.changeFolder(keyId, this.reader.damage !== undefined || this.missing > 0)
     this.reader.running?.stop.abort()
     this.reader.suspicion = undefined
     this.#isOpen = false

@@ -1,4 +1,5 @@
 /** What `secret rotate` does to the repositories of an application, in the model. */
+import assert from 'node:assert/strict'
 import { READ_BACK, ROTATED_FOLDERS } from '@hivemind/contracts'
 import { keyIdOf } from '@hivemind/system/restic'
 import t from 'tap'
@@ -125,4 +126,16 @@ t.test('the backups in a deleted folder leave the list only on request', async t
   await world.enable({ forgetMissing: true })
   await world.run(5)
   t.same([world.shop.backups.filter(hasData).length, world.shop.repository?.earlier], [1, []])
+})
+
+t.test('a rotation does not hide that the old folder is absent, and goes on when it is back', async t => {
+  const world = await backedUp()
+  const unmounted = world.repositories.get(`/bucket/${SHOP}`) ?? assert.fail()
+  world.isChecked = false
+  world.repositories.delete(`/bucket/${SHOP}`)
+  await rotate(world, 'second')
+  t.same([foldersIn(world), world.problems], [[], [`backup-failed ${SHOP}`, `backup-missing ${SHOP}`]])
+  world.repositories.set(`/bucket/${SHOP}`, unmounted)
+  await world.run(15)
+  t.same([foldersIn(world), world.problems], [[SHOP, folderFor('second')], []])
 })
