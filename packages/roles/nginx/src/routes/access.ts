@@ -71,8 +71,8 @@ export const dotSegmentLines = (routes: readonly Access[]): string =>
 /** A segment with an encoded slash, which nginx counts as two, or an empty one or a dot, which it does not count. */
 const AMBIGUOUS_SEGMENT = String.raw`/([^/?]*%2f|(\.|%2e)?/)`
 
-/** What may stand for a slash: also a backslash, and the parameters of a segment before or after it. */
-const ANY_SEPARATOR = String.raw`(;[^/]*+)?+([/\x5c](\.?;[^/]*+)?+)++`
+/** What may stand for a slash: also a backslash, a segment that is a dot, and the parameters of a segment. */
+const ANY_SEPARATOR = String.raw`(;[^/]*+)?+([/\x5c](\.(?=[/\x5c;]))?+(;[^/]*+)?+)++`
 
 /** Matches what an application may take for this path, or for one below it. Use it without regard to case. */
 function lookAlikePattern(path: string): string {
@@ -90,6 +90,9 @@ function overrides(one: Pick<RouteDefinition, 'path'>, other: Pick<RouteDefiniti
   return bySpecificity(one, other) < 0 && other.path.split('/').every(overlaps)
 }
 
+/** URL parsers take the `x` of `//x/admin` for a host, and servlet containers drop all of `;x%2Fy`. */
+const HIDDEN_SEGMENT = String.raw`^/([/\x5c]|([^?]*/)?[^/?;]*+;[^/?]*%2f)`
+
 /**
  * Lines for the locations of a route, which refuse a request that an application could take for one of a protected
  * route: `/open%2Fx` is not below `/open`, and `a%2Fb` is one segment where a protected path has a `*`. Later segments
@@ -104,9 +107,11 @@ export function ambiguousPathLines<Route extends Access & Pick<RouteDefinition, 
   return route => {
     const others = guarded.filter(other => other !== route)
     const depth = Math.max(0, ...others.flatMap(({ path }) => [depthOf(route), path.split('/').lastIndexOf('*')]))
+    const above = others.filter(other => overrides(other, route))
     const conditions = [
       ...(depth === 0 ? [] : [`$request_uri ~* "^(/[^/?]*){0,${depth - 1}}${AMBIGUOUS_SEGMENT}"`]),
-      ...others.filter(other => overrides(other, route)).map(({ path }) => `$uri ~* "${lookAlikePattern(path)}"`)
+      ...(above.length === 0 ? [] : [`$request_uri ~* "${HIDDEN_SEGMENT}"`]),
+      ...above.map(({ path }) => `$uri ~* "${lookAlikePattern(path)}"`)
     ]
     return conditions.map(condition => `      if (${condition}) { return 400; }\n`).join('')
   }

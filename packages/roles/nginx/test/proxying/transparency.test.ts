@@ -136,7 +136,8 @@ await t.test('no spelling of a path gets past allow or auth', async t => {
   const paths = {
     '': String.raw`/admin%2Fx /%61dmin //admin /./admin /x/../admin /x/..%2Fadmin /admin/..%2fx /admin/%2e%2E/x
       /%2Fadmin /x/..;/admin /x\..\admin /x/..%5Cadmin /admin/..# /users/a%2Fb/orders /users//orders /users/%2e/orders
-      /ADMIN /Admin/x /%41dmin /admin;x /admin%3Bx/y /;x/admin /.;/admin /admin\x /\admin /Users/1/ORDERS /users;a/1;b/orders;c`,
+      /ADMIN /Admin/x /%41dmin /admin;x /admin%3Bx/y /;x/admin /.;/admin /admin\x /\admin /Users/1/ORDERS
+      /users;a/1;b/orders;c /.\admin //x/admin /\x/admin /users;a%2fb/1/orders`,
     'all.': String.raw`/open%2Fx //open/x /%2Fopen /./open /x/..%2Fopen /open/..;/x /open/..\x /app/..%2Fapp/x
       /app/.%2e`
   }
