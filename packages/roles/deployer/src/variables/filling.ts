@@ -70,7 +70,7 @@ export class Filler {
       ...service.private,
       environment: Object.fromEntries(environment),
       secrets: { ...service.private.secrets, ...Object.fromEntries(secrets) },
-      ...(programs.length > 0 && { programs: Object.fromEntries(programs) })
+      ...(programs.length > 0 && { programs: { ...service.private.programs, ...Object.fromEntries(programs) } })
     }
   }
 

@@ -112,6 +112,16 @@ t.test('a command follows its variable through apply, env set, restart and rollb
   t.strictSame(revealingKeys(shop.web.spec), [])
 })
 
+t.test('a command keeps its value when only the health check still has the variable', async t => {
+  const shop = new Shop().finish()
+  const healthcheck = { test: ['CMD', 'ping', '${PORT}'] }
+  await shop.ship({ command: 'app ${PORT}', healthcheck }, { PORT: '80' })
+  await shop.ship({ command: 'app 80', healthcheck }, { PORT: '80' })
+  await shop.store('unused')
+  shop.pass(await shop.order('restart', {}, ADMIN))
+  t.equal(await shop.command(), 'app 80')
+})
+
 t.test('a command does not lose its value, or get one that cannot be split', async t => {
   const shop = new Shop().finish()
   await shop.ship(REDIS, FIRST)
