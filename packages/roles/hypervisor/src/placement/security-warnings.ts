@@ -21,6 +21,12 @@ const PRIVATE = [
   '198.18.0.0/15'
 ].flatMap(text => parseSubnet(text) ?? [])
 
+/** A VXLAN uses the first IPv4 address of a node. */
+export function tunnelsOverInternet(member: Parameters<typeof addressesOf>[0]): boolean {
+  const host = addressesOf(member).find(address => numberOf(address) !== null)
+  return host !== undefined && !PRIVATE.some(subnet => contains({ subnet }, host))
+}
+
 export function clearNetworkProblems({
   networks,
   nodeAddresses,
@@ -31,11 +37,7 @@ export function clearNetworkProblems({
     .flatMap(({ id, name, isolated }): Problem[] => {
       const nodes = nodeAddresses.filter(({ network }) => network === id).flatMap(({ node }) => members.get(node) ?? [])
       const exposed = nodes
-        .filter(member => {
-          // The VXLAN uses the first IPv4 address.
-          const host = addressesOf(member).find(address => numberOf(address) !== null)
-          return host !== undefined && !PRIVATE.some(subnet => contains({ subnet }, host))
-        })
+        .filter(tunnelsOverInternet)
         .map(member => member.name)
         .sort()
       // An admin chooses the encryption of other networks, but that of an application lacks it only by accident.

@@ -51,7 +51,10 @@ t.test('a dry run says what would happen, and writes nothing', async t => {
   t.match(await cluster.run('define', { name: 'new' }, DRY), { state: 'defined' })
   t.match(await cluster.run('define', { name: 'web', cpus: 2 }, DRY), { state: /^changed$/ })
   t.match(await cluster.run('undefine', { names: ['db'] }, DRY), [{ state: 'undefined' }])
-  t.match(await role.ask('network-add', { name: 'inner', subnet: '10.21.0.0/24' }, DRY), { vxlan: 2, free: 253 })
+  t.match(await role.ask('network-add', { name: 'inner', subnet: '10.21.0.0/24', gateway: 'none' }, DRY), {
+    vxlan: 2,
+    free: 254
+  })
   t.equal(role.written.length, length)
 })
 

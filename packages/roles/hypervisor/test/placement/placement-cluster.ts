@@ -31,6 +31,7 @@ export class Cluster {
   /** What nodes offer besides `OFFER`, by node. */
   readonly offers: Record<string, object> = {}
   readonly routes: Record<string, readonly string[]> = {}
+  readonly addresses: Record<string, string> = {}
   #feeds: readonly FeedRow[] = []
   #seq = 0
 
@@ -47,7 +48,7 @@ export class Cluster {
     return this.nodes.map(node => ({
       ...node,
       name: node.id,
-      addresses: ['/ip4/127.0.0.1/tcp/1'],
+      addresses: [this.addresses[node.id] ?? '/ip4/127.0.0.1/tcp/1'],
       publishes: [HYPERVISORS, GUESTS]
     }))
   }

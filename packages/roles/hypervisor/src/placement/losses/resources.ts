@@ -1,11 +1,11 @@
 /** What a write to a guest, a volume or a network takes away. Pure. */
-
 import { APPLICATION_TAG, type DeclaredImpact, hasDisks, isMoving, newNetworkLosses } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import type { Loss, ResourceRow } from '@hivemind/role'
 import { isVxlan, NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
 import { isVolume, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { warningOf } from '../../warning-types.ts'
 import { groupOf } from '../cluster/groups.ts'
+import { tunnelsOverInternet } from '../security-warnings.ts'
 import type { PlacementView } from '../view.ts'
 import { droppedSnapshots, moveLosses } from './moves.ts'
 import { secretLosses } from './secrets.ts'
@@ -43,25 +43,35 @@ function applicationLosses(vm: Vm, { networks, rows }: PlacementView): readonly 
     : []
 }
 
-function subnetLosses(row: ResourceRow, { hosts, networks }: PlacementView): readonly DeclaredImpact[] {
+function subnetLosses(row: ResourceRow, view: PlacementView): readonly DeclaredImpact[] {
   const network = readNetwork(row)
   if (typeof network === 'string' || !isVxlan(network)) return []
-  const nodes = [...hosts.values()].flatMap(({ name, offer, routes, observedAddress }) =>
+  const nodes = [...view.hosts.values()].flatMap(({ name, offer, routes, observedAddress }) =>
     offer === null ? [] : { name, routes, observedAddress, features: offer.features }
   )
-  const [neighbour, ...others] = isOpen(network) ? networks.filter(one => one.id !== row.id && isOpen(one)) : []
   return [
     ...warningOf('network-clash', newNetworkLosses(row.name, row.definition, nodes)),
-    ...(neighbour === undefined
-      ? []
-      : [
-          {
-            kind: 'opens' as const,
-            name: `network/${row.name}`,
-            text: `opens the network ${neighbour.name}${others.length > 0 ? ' and others' : ''} to the guests of ${row.name}`,
-            remedy: 'Only a network that is encrypted or has no gateway is isolated.'
-          }
-        ])
+    ...openedNetworks(network, view),
+    ...clearTraffic(network, view)
+  ]
+}
+
+function openedNetworks(network: Network, { networks }: PlacementView): Loss[] {
+  const [neighbour, ...others] = isOpen(network) ? networks.filter(one => one.id !== network.id && isOpen(one)) : []
+  if (neighbour === undefined) return []
+  const text = `opens the network ${neighbour.name}${others.length > 0 ? ' and others' : ''} to the guests of ${network.name}`
+  const remedy = 'Only a network that is encrypted or has no gateway is isolated.'
+  return [{ kind: 'opens', name: `network/${network.name}`, text, remedy }]
+}
+
+/** Encryption cannot be added once guests use a network. That of an application is the deployer's choice. */
+function clearTraffic({ name, encrypted, isolated }: Network, { hosts, members }: PlacementView): Loss[] {
+  const hypervisors = [...hosts.values()].flatMap(({ id, offer }) => (offer === null ? [] : (members.get(id) ?? [])))
+  const exposed = hypervisors.find(tunnelsOverInternet)
+  if (encrypted === true || isolated === true || hypervisors.length < 2 || exposed === undefined) return []
+  const text = `sends the traffic of ${name} unencrypted over the public address of ${exposed.name}`
+  return [
+    { kind: 'reveals', name: `network/${name}`, text, remedy: 'Add --encrypted, or "encrypted: true" in a file.' }
   ]
 }
 

@@ -41,3 +41,14 @@ t.test('network add says which route it hides, and which network it opens', asyn
   ])
   t.same(await losses('10.9.0.0/24', { gateway: 'none' }), [])
 })
+
+t.test('a network across a public address is refused unless it is encrypted', async t => {
+  const cluster = new Cluster()
+  t.teardown(async () => await cluster.role.stop())
+  cluster.offers['b'] = { features: ['guest-networks', 'wireguard'] }
+  cluster.addresses['b'] = '203.0.113.5:7400'
+  cluster.update()
+  const add = (more = {}) => cluster.role.ask('network-add', { name: 'lan', subnet: '10.9.0.0/24', ...more })
+  await t.rejects(add(), /sends the traffic of lan unencrypted over the public address of b/)
+  await t.resolves(add({ encrypted: true }))
+})
