@@ -1,6 +1,7 @@
 /** `hivemind address`: commands that add, show, move and remove addresses. */
 import { CLOUD_NAMES } from '@hivemind/clouds'
-import { type Ask, type AskContext, type CommandInput, defineAsk, notFound } from '@hivemind/role'
+import { findSecrets } from '@hivemind/contracts'
+import { type Ask, type AskContext, type CommandInput, defineAsk, type Loss, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { ADDRESSES, mayBeElsewhere, parseAddress } from './address.ts'
 import { storedCheck } from './compat.ts'
@@ -55,6 +56,12 @@ async function describeAddress(one: AddressView, context: ViewContext) {
   }
 }
 
+function secretLosses(name: string, check = ''): Loss[] {
+  if (findSecrets(check).length === 0) return []
+  const text = `shows every viewer what looks like a secret, in the check of ${name}`
+  return [{ kind: 'reveals', name, text, remedy: 'A check cannot use a stored secret, so use a URL that needs none.' }]
+}
+
 export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
   'address-add': defineAsk(
     z.strictObject({
@@ -81,7 +88,9 @@ export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
       }
       const problem = writeProblem({ id: '', name, version: 0, definition }, context.view)
       if (problem !== null) throw new Error(problem)
-      const row = await context.resources.create(ADDRESSES.name, name || ip.replaceAll(':', '-'), { definition })
+      const rowName = name || ip.replaceAll(':', '-')
+      context.requireAccepted(secretLosses(rowName, rest.check))
+      const row = await context.resources.create(ADDRESSES.name, rowName, { definition })
       return { name: row.name, address: `${ip}/${prefix}`, state: 'added' }
     },
     { needs: 'operator', dryRun: true, audit: ({ name, address }) => name ?? address }

@@ -62,6 +62,8 @@ t.test('errors say what can be done, and nothing is written', async t => {
   await t.rejects(cluster.ask('address-move', { name: 'y', to: 'node-b' }), /there is no address "y"/)
   await t.rejects(cluster.ask('address-add', { address: '203.0.113.11/40' }), /such as 203\.0\.113\.10\/24/)
   await t.rejects(cluster.ask('address-add', { address: '203.0.113.11', check: 'nginx' }), /check: expected http/)
+  const check = 'http://127.0.0.1:80/?token=hunter2'
+  await t.rejects(cluster.ask('address-add', { address: '203.0.113.11', check }), /looks like a secret/)
   t.equal(cluster.written.length, length)
 })
 

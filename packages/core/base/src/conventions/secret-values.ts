@@ -77,6 +77,10 @@ export const mayBeSecretOption = (word: unknown): boolean => typeof word === 'st
 export const maskSecrets = (text: string, mask: string): string =>
   FORMS.reduce((rest, { pattern }) => rest.replace(pattern, (_all, before: string) => before + mask), text)
 
+/** The reason for a change, as the log gets it. A secret in it is masked, because a refusal could delay a revocation. */
+export const storedReason = (text: string): string =>
+  text === '' || findSecrets(text).length === 0 ? text : maskSecrets(text, '(hidden)')
+
 /** These names hold a secret as often as a field to sort by, so the value decides. */
 const AMBIGUOUS_NAME = /^-*keys?$/
 /** `PWD` is the working directory, and the others are switches. */

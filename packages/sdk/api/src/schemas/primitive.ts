@@ -1,14 +1,5 @@
 /** Schemas that the routes of many nouns share: numbers, names, times, and the most common parts of requests. */
-import {
-  findSecrets,
-  LIMITS,
-  LOSS_LIMITS,
-  maskSecrets,
-  NAMES,
-  type NameForm,
-  tagProblem,
-  valueFlaw
-} from '@hivemind/base'
+import { LIMITS, LOSS_LIMITS, NAMES, type NameForm, storedReason, tagProblem, valueFlaw } from '@hivemind/base'
 
 import * as z from 'zod'
 
@@ -37,10 +28,10 @@ export const acceptQuery = z
   .string()
   .meta({ description: 'The losses that the change may cause, separated by commas.' })
 
-/** The reason for a change, as free text. A password in it is masked, because a refusal could delay a revocation. */
+/** The reason for a change, as free text. */
 export const reason = z
   .string()
-  .overwrite(text => (findSecrets(text).length === 0 ? text : maskSecrets(text, '(hidden)')))
+  .overwrite(storedReason)
   .refine(text => Buffer.byteLength(text) <= LIMITS.reasonBytesMax, `has more than ${LIMITS.reasonBytesMax} bytes`)
   .meta({ maxLength: LIMITS.reasonBytesMax })
 

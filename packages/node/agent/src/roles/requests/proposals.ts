@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type ErrorDetails, HivemindError, type Numbering } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, type Numbering, storedReason } from '@hivemind/base'
 import {
   checkNumberCounts,
   checkWriter,
@@ -299,7 +299,7 @@ function draftOf(
     version: 1,
     txid: randomBytes(16).toString('hex'),
     cause,
-    reason,
+    reason: storedReason(reason),
     actor: actorFor(author, `role:${role}@${self.name}`),
     trace: '',
     session: '',

@@ -33,6 +33,7 @@ import type { MemberView } from '@hivemind/kernel'
 import { revealedByProcess, revealedByRole } from '../../../admission/revealed-secrets.ts'
 import { timeText } from '../../../os/time.ts'
 import { type ProcessStatus, readStatus } from '../../../processes/process-status.ts'
+import { eventLosses } from '../../../roles/code/event-changes.ts'
 import { requirePermission } from '../../auth/authorisation.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
@@ -76,11 +77,12 @@ export const handlers: HandlersOf<'processes'> = {
     const fact = await entryBodyOf(call, member, roles)
     const plan = planProcesses(call.node.control(), fact)
     if ('code' in plan) throw new HivemindError(plan)
-    const revealed = [
+    const losses = [
+      ...fact.enables.flatMap(version => eventLosses(call.node.control(), version)),
       ...fact.enables.flatMap(version => revealedByRole(call.node.control(), version)),
       ...fact.adds.flatMap(({ role, settings }) => revealedByProcess(call.node.control(), role, settings))
     ]
-    checkAccepted(revealed, call.body.accept)
+    checkAccepted(losses, call.body.accept)
     const enabled = fact.enables.map(({ role }) => role)
     const added = { node: { id: member.id, name: member.name }, enabled }
     if (dryRun) {
