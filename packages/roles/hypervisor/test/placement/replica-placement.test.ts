@@ -301,7 +301,7 @@ t.test('a node cannot get a replica or its secret by reporting that it has the r
 t.test('a node cannot force an adoption, or gain foreign volumes or parts of an application by one', async t => {
   const cluster = new Replicas({ adopts: true })
   for (const [at, name] of ['shop', 'lan'].entries())
-    await cluster.role.ask('network-add', { name, subnet: `10.2${at}.0.0/24` })
+    await cluster.role.ask('network-add', { name, subnet: `10.2${at}.0.0/24`, gateway: 'none' })
   const placed = { ...volumeDefinition(16), installed: true, install: 1, placed: 1 }
   for (const [name, node] of [
     ['data', 'c'],
