@@ -1,16 +1,16 @@
 /** Keeps a subject's repositories in the log: their resource, and the secrets with which hypervisors open them. */
 import { BACKUP_REPOSITORY, type DefinitionOf } from '@hivemind/contracts'
 import { allPlaces, presentPlace } from '../health/generations.ts'
-import { placesLeftBy } from './rotation.ts'
 import { accessTo, digestOf, grantOf, secretOf, type Target } from '../target.ts'
 import { type BackupView, CLUSTER, type Subject } from '../view.ts'
 import type { Session } from '../worker.ts'
+import { placesLeftBy } from './rotation.ts'
 
 type Fields = Partial<Pick<DefinitionOf<typeof BACKUP_REPOSITORY>, 'granted' | 'prunedAt' | 'keyId' | 'earlier'>>
 
 /** The value of `granted` once the subject's secrets are up to date. */
 export const grantDigest = (target: Target, subject: Subject): string =>
-  digestOf(grantOf(target, subject.name, presentPlace(subject)))
+  digestOf(grantOf(target, subject.name, subject.name === CLUSTER ? { folder: CLUSTER } : presentPlace(subject)))
 
 /** The present password of each subject, and under `folders` all of its repositories, the newest first. */
 export function passwordsOf(target: Target, { subjects }: BackupView): object {
