@@ -32,6 +32,21 @@ t.test('secrets are found by their field or by the text around them', t => {
     ['curl -H "Authorization: Bearer hunter" localhost', ''],
     ['Cookie: session=hunter2', ''],
     ['{"api_key": "hunter2"}', ''],
+    ['postgres://shop:hun/ter+2@db/shop', ''],
+    ['smtp://ann:hun ter&2@mail:25', ''],
+    ['root:hunter2@tcp(db:3306)/shop', ''],
+    [{ smtpAuth: 'ann:hunter2' }, 'smtpAuth'],
+    ['celery flower --basic_auth=admin:hunter2', ''],
+    [{ stripe: `sk_live_${'x'.repeat(24)}` }, 'stripe'],
+    ['REDISCLI_AUTH=hunter2 redis-cli ping', ''],
+    [['redis-cli', '-h', 'db', 'AUTH', 'hunter2'], ''],
+    ['echo "requirepass hunter2" > /redis.conf', ''],
+    ['mongosh -u root -p hunter2', ''],
+    ['sqlcmd -U sa -P hunter2', ''],
+    ['nats-server --auth hunter2', ''],
+    ['mc alias set local http://minio:9000 admin hunter2', ''],
+    [{ REDIS_PW: 'hunter2' }, 'REDIS_PW'],
+    ['the new password is hunter2', ''],
     ['https://hooks.slack.com/services/T0/B0/hunter2', ''],
     ['-----BEGIN PRIVATE KEY-----\nhunter2', '']
   ]
@@ -55,6 +70,14 @@ t.test('references, files, hashes, switches, counts and public keys are not secr
     'mysqladmin ping -p"$MYSQL_PASSWORD" --port 3306 && mysql -p shop; mkdir -p /data; ls -a /',
     '#cloud-config\nchpasswd: { expire: false }\nlock_passwd: false # why\npasswd: $6$salt$hash\nssh_pwauth: true\n',
     'accepts bearer tokens',
+    'the password is too short',
+    'curl http://web:8080/ --user-agent ann@shop; curl http://web:${PORT}/@ann',
+    'skopeo copy docker://nginx:1.29-alpine@sha256:abc docker://redis:latest@sha256:abc',
+    { auth: 'ldap:389', forwardAuth: 'http://auth', basicAuth: 'ann:$2y$05$abc', pageToken: 'abc123' },
+    'traefik --accesslog.fields.headers.names.Authorization=drop',
+    'etcd --initial-cluster-token etcd-cluster-1 --auth-token simple',
+    'certbot --dns-cloudflare-credentials cloudflare.ini; ansible-playbook --private-key id_rsa',
+    'echo "requirepass $$PASSWORD" > /redis.conf; mc alias set local http://minio:9000 admin "$$PASSWORD"',
     'keycloak:8080/health'
   ]
   for (const value of harmless) t.same(findSecrets(value), [], JSON.stringify(value))
@@ -96,6 +119,11 @@ t.test('the time for hostile text grows no faster than its length', t => {
     '\nchpasswd:',
     '\ntoken: "',
     'echo a:',
+    'a:',
+    'auth=a:',
+    'password is ',
+    'mc alias set a http://a ',
+    'ghp_',
     '://a:'
   ]
   const cpuMs = (unit: string, length: number): number => {

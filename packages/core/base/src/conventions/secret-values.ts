@@ -7,10 +7,10 @@
  */
 
 const PASSWORD = 'password|passwd|passphrase|pwd'
-const WORDS = `${PASSWORD}|secret|token|credential|authorization|hash|requirepass|masterauth`
+const WORDS = `${PASSWORD}|secret|token|credential|authorization|hash|requirepass|masterauth|rediscli[_-]auth`
 /** Matches the name of a confidential field, after that was converted to kebab-case. */
 const FIELD = new RegExp(
-  `(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)-?key(-base)?)s?$`
+  `(${WORDS}|(^|-)(pass|pw)|(^|api|access|auth|encryption|license|master|private|secret|signing)-?key(-base)?)s?$`
 )
 /** Fields in which even a number is confidential. Other numbers, such as maxTokens, are counts. */
 const NUMBER_FIELD = new RegExp(`(${PASSWORD}|requirepass|(^|-)(pass|pin))$`)
@@ -29,12 +29,19 @@ const named = (source: string, flags: string): Form => ({ pattern: new RegExp(so
 const shaped = (pattern: RegExp): Form => ({ pattern, isNamed: false })
 
 const WORD = `"[^"]{0,512}"|'[^']{0,512}'|[^\\s"']+`
+/** The beginning of USER:PASSWORD, but not of a URL, of HOST:PORT or of a reference to a secret. */
+const USER = '(?!secret:)[\\w.@-]{1,64}:(?!/|\\d{1,5}\\b)'
+const USER_AND_PASSWORD = new RegExp(`^${USER}`)
 /** The text from the name of a program up to one of its options. */
 const optionOf = (program: string, option: string): string => `\\b(?:${program}) (?:[^\\s;&|]{1,80} ){0,8}?${option}`
 
 /** Short options that take a password only in these programs. */
 const PROGRAM_FORMS: readonly Form[] = [
-  optionOf('(?:redis|valkey|keydb)-cli', '-a '),
+  optionOf('(?:redis|valkey|keydb)-cli', '(?:-a|AUTH(?: default)?) '),
+  optionOf('mongo(?:sh|dump|restore)?', '-p '),
+  optionOf('sqlcmd', '-P '),
+  optionOf('nats-server', '--auth '),
+  optionOf('mc alias set', 'https?://[^\\s]{1,200} [^\\s]{1,80} '),
   optionOf('(?:mysql|mariadb)[a-z-]{0,8}', '-p'),
   optionOf('curl', `(?:-u|--user) ["']?[^\\s:]{1,80}:`)
 ].map(lead => shaped(new RegExp(`(${lead})(?:${WORD})`, 'g')))
@@ -53,7 +60,17 @@ const FORMS: readonly Form[] = [
   named(`(\\n[ -]{0,40}[\\w-]{0,40}(?:${WORDS}|[_-]key): {1,40})(?![{[|>#])(?:${WORD})`, 'gi'),
   shaped(/(\nchpasswd:.{0,100}?list:[ |]{0,4}\n[ -]{1,20}[\w.-]{1,32}:)(?!R(?:ANDOM)?\b)\S+/gs),
   shaped(/(echo ["']?[\w.-]{1,32}:)[^\s"']{1,200}(?=["']? ?\| ?(?:sudo )?chpasswd)/g),
-  shaped(/(:\/\/[^\s/:@]{0,256}:)[^\s/]+(?=@)/g),
+  shaped(/(:\/\/[^\s/:@]{0,256}:)[^\s/]+(?=@(?!sha256:))/g),
+  // Few people escape a slash or a space in the password of a URL. What looks like a port begins none.
+  shaped(/(:\/\/[\w.%+-]{0,256}:)(?!\d{1,5}\b|[${])[^@\n]{1,128}(?=@(?!sha256:)[\w[])/g),
+  // The address of a database in Go, and USER:PASSWORD after a name such as --basic-auth.
+  shaped(/((?<![\w.-])[\w.-]{1,64}:)[^\s@]{1,128}(?=@(?:tcp|unix)\()/g),
+  shaped(new RegExp(`(auth[= ]["']?${USER})[^\\s"']+`, 'gi')),
+  // In the configuration of Redis, and in a sentence.
+  shaped(new RegExp(`((?<![\\w-])(?:requirepass|masterauth) )(?:${WORD})`, 'g')),
+  shaped(/(\bpassword (?:is|to):? )(?=[^\s\d]{0,64}\d)\S+/gi),
+  // Providers mark their tokens, so that scanners find them.
+  shaped(/()\b(?:[rs]k_live_|gh[opsu]_|github_pat_|glpat-|xox[abp]-)[\w-]{16,}/g),
   // The path of a webhook is its password.
   shaped(/(https:\/\/(?:hooks\.[\w.-]{1,253}|[\w.-]{1,253}\/(?:api\/)?(?:web)?hook(?:s|b2))\/)[^\s"']{16,}/gi),
   shaped(/()-----BEGIN [A-Z ]{0,40}PRIVATE KEY-----.*/gs)
@@ -77,14 +94,22 @@ export const mayBeSecretOption = (word: unknown): boolean => typeof word === 'st
 export const maskSecrets = (text: string, mask: string): string =>
   FORMS.reduce((rest, { pattern }) => rest.replace(pattern, (_all, before: string) => before + mask), text)
 
-/** The reason for a change, as the log gets it. A secret in it is masked, because a refusal could delay a revocation. */
+/** The reason for a change, as the log gets it. A secret is masked, because a refusal could delay a revocation. */
 export const storedReason = (text: string): string =>
   text === '' || findSecrets(text).length === 0 ? text : maskSecrets(text, '(hidden)')
 
 /** These names hold a secret as often as a field to sort by, so the value decides. */
 const AMBIGUOUS_NAME = /^-*keys?$/
-/** `PWD` is the working directory, and the others are switches. */
-const HARMLESS_NAME = /hashs?$|^(old)?pwd$|(^|-)(no|ask|use|with|allow|require|public|max|min|proxy(?=-pass$))-[a-z]+$/
+/** `PWD` is the working directory. The others are switches, and tokens that only identify something. */
+const HARMLESS_NAME = new RegExp(
+  [
+    /hashs?$|^(old)?pwd$/,
+    /(^|-)(no|ask|use|with|allow|require|public|max|min|proxy(?=-pass$))-[a-z]+$/,
+    /(^|-)(page|next|continuation|idempotency|initial-cluster)-token$/
+  ]
+    .map(({ source }) => source)
+    .join('|')
+)
 
 /** Whether a variable, field, header or option of this name holds a secret, such as `REDIS_PASSWORD` or `apiKey`. */
 export function isSecretName(name: string): boolean {
@@ -95,13 +120,14 @@ export function isSecretName(name: string): boolean {
 /** In an object such as `credentials`, these fields describe the secret. */
 const DESCRIPTIVE_NAME =
   /(^|-)(name|file|path|dir|env|type|kind|user|username|id|url|host|region|header|from|source|target|mode|ttl|hash)s?$/
-const SWITCH = /^(true|false|yes|no|on|off|none|null|auto|required|optional|include|omit|same-origin|[01*-])$/i
+const SWITCH =
+  /^(true|false|yes|no|on|off|none|null|auto|required|optional|include|omit|same-origin|keep|drop|redact|simple|[01*-])$/i
 const VARIABLE =
   /\${1,2}(?:\{[\w.]{1,200}(?::?\?[^{}]{0,200}|:?-)?\}|[A-Z_][A-Z\d_]*\b|[a-z_]+\b|\d\b)|\{\{[^{}]{1,200}\}\}/g
 /** The output of a command, a placeholder, or the next option. */
 const INDIRECT = /^(\$+\(|`|<[\w -]+>$|\(hidden\)$|--?[a-z][a-z-]*(=|$)|secret:[\w.-]+$)/
 const PATH = /^(file:\/*|@)?(\.{1,2}|~|\/(etc|run|var|home|root|srv|opt|usr|mnt|tmp|dev|data|app|certs?|secrets?))\//
-const KEY_FILE = /^[\w./-]{1,200}\.(pem|key|crt|pub|json|txt|env)$/
+const KEY_FILE = /^[\w./-]{1,200}\.(pem|key|crt|pub|p12|json|txt|env|ini|conf|ya?ml)$|^id_(rsa|ecdsa|ed25519)$/
 const HASH = /^(\$(2[abxy]|[156y]|apr1|argon2id?|scrypt)\$|sha(256|512):)/
 const PUBLIC_KEY = /^((ssh|ecdsa|sk)-[\w@.-]{1,60} AAAA|-----BEGIN (PUBLIC|CERT))/
 
@@ -109,7 +135,7 @@ const looksRandom = (text: string): boolean => /^[\w+/=-]{20,}$/.test(text) && /
 
 /** Whether a value in the place of a secret is not the secret itself. */
 function isHarmless(written: string, isReference: IsReference): boolean {
-  const text = written.trim().replace(/^["']|["']$/g, '')
+  const text = written.trim().replace(/^["']|["']?;?$/g, '')
   if (isReference(text) || [SWITCH, INDIRECT, PATH, KEY_FILE, HASH, PUBLIC_KEY].some(one => one.test(text))) return true
   const rest = text.replace(/^(basic|bearer|token) /i, '').replaceAll(VARIABLE, '')
   return /^["';:\s\\]*$/.test(rest) || (rest.startsWith('/') && text.startsWith('$'))
@@ -119,6 +145,8 @@ function isHarmless(written: string, isReference: IsReference): boolean {
 function isSecretPair(name: string, value: string, isReference: IsReference): boolean {
   const words = kebabCase(name)
   if (/^\d{1,9}$/.test(value) && !NUMBER_FIELD.test(words)) return false
+  if (words.endsWith('auth') && USER_AND_PASSWORD.test(value))
+    return !isHarmless(value.replace(USER_AND_PASSWORD, ''), isReference)
   const isSecret = AMBIGUOUS_NAME.test(words) ? looksRandom(value) : isSecretName(name)
   return isSecret && !isHarmless(value, isReference)
 }
