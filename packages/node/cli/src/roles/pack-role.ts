@@ -213,9 +213,8 @@ async function selectListed(directory: string, manifest: object): Promise<Select
   const files = await packlist({ path: directory, package: alone, isProjectRoot: true, edgesOut: new Map() })
   const isSecret = (path: string): boolean => path.split('/').some(name => SECRET.test(name))
   const listed = { files: files.filter(path => !isSecret(path)), leftOut: files.filter(isSecret) }
-  // Only without these does npm follow .gitignore, and then it takes more files than git would.
-  const hasOwnRules = 'files' in manifest || existsSync(join(directory, '.npmignore'))
-  return hasOwnRules ? listed : withoutIgnored(directory, listed)
+  // npm does not read .gitignore beside an .npmignore, and otherwise takes more files than git would.
+  return 'files' in manifest ? listed : withoutIgnored(directory, listed)
 }
 
 /** Without a package.json, nothing says which installed packages the role needs, so all of them stay. */

@@ -159,3 +159,10 @@ t.test('a role that could not run elsewhere is refused', async t => {
   for (const [message, files] of Object.entries(cases))
     await t.rejects(packRole(place(t, files)), { code: 'HIVE_CLI_PACK', message: new RegExp(message) })
 })
+
+t.test('an .npmignore does not bring back what git ignores, and copies of keys are left out', async t => {
+  const ignored = { '.gitignore': 'local.json', '.npmignore': '*.md', 'local.json': '' }
+  const keys = { 's3.env.bak': '', 'smtp-password.txt': '', 'credentials.json': '' }
+  const root = place(t, { 'index.js': '', 'package.json': '{}', ...ignored, ...keys })
+  t.same(readdirSync(await unpacked(t, root)).sort(), ['index.js', 'package.json'])
+})

@@ -14,8 +14,12 @@ export interface OwnFile {
   readonly bytes: number
 }
 
-const KEY_NAME =
-  /^(\.?(token|secret|password|credentials|pgpass|envrc|git-credentials)|privkey\d*\.pem|.+\.(env|token|secret|password|p12|pfx|jks))$/i
+const KEY_NAMES = [
+  /^(\.?(token|secret|password|credentials|pgpass|envrc|git-credentials)|privkey\d*\.pem|credentials\.json)$/i,
+  /.\.(env|token|secret|password|p12|pfx|jks)$/i,
+  /(^|[_-])(token|secret|password)s?\.txt$/i
+]
+const COPY = /(\.(bak|old|orig|backup)|~)$/
 /** A key in PEM form, also inside a JSON string. Code that only mentions the header has no data after it. */
 const PRIVATE_KEY = /-----BEGIN [A-Z ]{0,40}PRIVATE KEY-----(\s|\\[rn]){1,4}([\w+/]{40}|Proc-Type)/
 const KEY_BYTES_MAX = 64 * 1024
@@ -30,7 +34,8 @@ const textOf = ({ file }: OwnFile): string => (typeof file === 'string' ? readFi
 export const looksLikeKey = (one: OwnFile): boolean =>
   !isInstalled(one.path) &&
   !CODE.test(one.path) &&
-  (KEY_NAME.test(posix.basename(one.path)) || (one.bytes <= KEY_BYTES_MAX && PRIVATE_KEY.test(textOf(one))))
+  (KEY_NAMES.some(name => name.test(posix.basename(one.path).replace(COPY, ''))) ||
+    (one.bytes <= KEY_BYTES_MAX && PRIVATE_KEY.test(textOf(one))))
 
 /** A word such as "data" counts only where it is written as a path. */
 function mentionOf(path: string): RegExp {
