@@ -15,6 +15,8 @@ interface RunOptions {
   readonly typed?: string
   readonly columns?: number
   readonly stop?: AbortSignal
+  /** Whether stdout is on a full disk. */
+  readonly isFull?: boolean
   readonly onOut?: (text: string) => void
 }
 
@@ -35,9 +37,11 @@ async function capture(given: RunOptions, body: (io: CommandIo) => Promise<numbe
   const terminal = given.columns === undefined ? {} : { isTTY: true, columns: given.columns }
   const exit = await body({
     stdout: {
-      write: text => {
+      write: (text, written?: (error?: Error) => void) => {
+        if (given.isFull) return written?.(new Error('ENOSPC: no space left on device, write'))
         out += text
         given.onOut?.(text)
+        written?.()
       },
       ...terminal
     },

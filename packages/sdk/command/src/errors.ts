@@ -199,7 +199,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_CLI_OUTPUT: {
-    about: 'The content of a file could not be written to stdout completely.',
+    about: 'The output could not be written completely, to stdout or to a file.',
     hint: 'Discard the partial output. Check the program that reads it, or the free space, and run the command again.',
     exit: 1,
     status: 500,

@@ -1,5 +1,6 @@
 /** Shows a recovery key, for the commands that create one: `init`, `setup`, `secret set` and `secret rotate`. */
 import type { Context } from '@hivemind/command'
+import { standardOutput } from '@hivemind/command/output'
 import type { RecoveryKeyFile } from './recovery-key-file.ts'
 
 /** How a recovery key relates to those that were shown before. */
@@ -21,8 +22,26 @@ export function recallRecoveryKey({ progress }: Context): void {
 /** A recovery key is shown apart from the result, so that nobody overlooks it. */
 export function showRecoveryKey(context: Context, recoveryKey: string | null, which: keyof typeof KEY_NOTES): void {
   if (recoveryKey === null || context.output.form !== 'table') return
-  context.output.write(`\nrecovery key  ${recoveryKey}\n`)
-  context.progress.hint(
+  context.output.write(keyLine(recoveryKey))
+  adviseKeeping(context, which)
+}
+
+/**
+ * Show a key before the cluster begins to use it. In JSON it is part of the result, so only a space tests the output.
+ *
+ * @throws {HivemindError} HIVE_CLI_OUTPUT if stdout is full or closed
+ */
+export async function showNextRecoveryKey(context: Context, recoveryKey: string): Promise<void> {
+  const isText = context.output.form === 'table'
+  await standardOutput(context, 'text')(isText ? keyLine(recoveryKey) : ' ')
+  context.io.cleansUp = false
+  if (isText) adviseKeeping(context, 'new')
+}
+
+const keyLine = (recoveryKey: string): string => `\nrecovery key  ${recoveryKey}\n`
+
+function adviseKeeping({ progress }: Context, which: keyof typeof KEY_NOTES): void {
+  progress.hint(
     'Keep the recovery key outside of the cluster, such as in a password manager. Without it, ' +
       `the secrets in a backup cannot be restored. ${KEY_NOTES[which]}`
   )

@@ -29,8 +29,9 @@ export function processIo(): CommandIo {
   // A reader such as `head` may close the pipe early.
   for (const stream of [stdout, stderr]) {
     stream.on('error', (error: NodeJS.ErrnoException) => {
-      if (io.cleansUp === true) stop.abort('the output was closed')
-      else process.exit(error.code === 'EPIPE' ? 0 : 1)
+      if (io.cleansUp === true) return stop.abort('the output was closed')
+      if (stream === stdout && error.code !== 'EPIPE') stderr.write(`error: cannot write to stdout: ${error.message}\n`)
+      process.exit(error.code === 'EPIPE' ? 0 : 1)
     })
   }
   return io

@@ -53,3 +53,12 @@ t.test('the file is deleted only if nothing has changed', async t => {
     t.equal(err.includes(`the new recovery key in ${file}`), stays)
   }
 })
+
+t.test('nothing is rotated if stdout cannot take the key', async t => {
+  for (const form of ['table', 'json']) {
+    const answers = { 'member-list': () => ({ items: [] }), 'secret-rotate': () => ({ problem: problem() }) }
+    const { exit, err, asked } = await withAgent(t, answers, ['secret', 'rotate', '-o', form], { isFull: true })
+    t.match([exit, err], [1, /cannot write to stdout: ENOSPC/])
+    t.notOk(asked.some(({ route }) => route === 'secret-rotate'))
+  }
+})

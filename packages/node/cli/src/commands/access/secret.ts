@@ -18,7 +18,7 @@ import {
   showWritten,
   yesOption
 } from '@hivemind/command/output'
-import { recallRecoveryKey, saveRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
+import { recallRecoveryKey, saveRecoveryKey, showNextRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
 import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access/recovery-key-file.ts'
 import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -207,8 +207,8 @@ export const secretRotate = defineCommand({
     const own = (await acceptsRecoveryKey(client)) ? newRecoveryKey() : null
     const file = newKeyFile(path)
     // First, since the answer may be lost.
-    if (file === undefined) showRecoveryKey(context, own, 'new')
-    else if (own !== null) saveKey(own, file)
+    if (own !== null && file === undefined) await showNextRecoveryKey(context, own)
+    if (own !== null && file !== undefined) saveKey(own, file)
     const body = { ...(own !== null && { recoveryKey: own }), ...reasonOf(reason) }
     const reply = await client.call('secret-rotate', { body }).catch(error => {
       file?.abandon(!(error instanceof HivemindError && error.details.changed === 'no'))

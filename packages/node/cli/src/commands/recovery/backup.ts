@@ -122,6 +122,10 @@ async function save(context: Context, part: string): Promise<void> {
       context.progress.step(`saving, ${formatSize(bytes)}`)
     }
     await out.sync()
+  } catch (cause) {
+    const { syscall, message } = cause as NodeJS.ErrnoException
+    if (syscall !== 'write' && syscall !== 'fsync') throw cause
+    throw new HivemindError(errorOf('HIVE_CLI_OUTPUT', `cannot write the backup: ${message}`), { cause })
   } finally {
     await out.close()
   }
