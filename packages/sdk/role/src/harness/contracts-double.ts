@@ -18,6 +18,28 @@ import type { Role } from '../definition/definition.ts'
 import { errorFrom } from '../errors.ts'
 import type { Restriction } from '../protocol/consumers.ts'
 
+interface ClosableSchema {
+  readonly items?: ClosableSchema
+  readonly properties?: Readonly<Record<string, ClosableSchema>>
+  readonly additionalProperties?: boolean
+}
+
+/** The paths of the fields that the cluster refuses in a newly declared type. */
+function unknownFields(
+  { items, properties, additionalProperties }: ClosableSchema,
+  value: unknown,
+  path: string
+): string[] {
+  if (items !== undefined && Array.isArray(value))
+    return value.flatMap((item, index) => unknownFields(items, item, `${path}[${index}]`))
+  if (properties === undefined || typeof value !== 'object' || value === null) return []
+  return Object.entries(value).flatMap(([name, field]) => {
+    const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
+    if (schema !== undefined) return unknownFields(schema, field, `${path}.${name}`)
+    return additionalProperties === true || field === undefined ? [] : `${path}.${name}`
+  })
+}
+
 export class ContractsDouble {
   readonly #role: Role
   readonly #marks = new Map<string, { readonly ordinal: Ordinal; readonly event: LoggedEvent }>()
@@ -36,6 +58,11 @@ export class ContractsDouble {
   checkPayload(type: string, payload: unknown): void {
     const declared = this.#role.typedEvents?.get(type)
     if (declared !== undefined) checkPayload(declared, payload)
+    // Of another role's type, this role may know only some fields.
+    const { schema = {} } = this.#role.manifest.events?.declares.find(one => one.type === type) ?? {}
+    const [unknown] = unknownFields(schema, payload, 'payload')
+    if (unknown !== undefined)
+      throw new HivemindError(errorFrom('HIVE_EVENT_INVALID', `${unknown} is not a field of ${type}`))
   }
 
   /**

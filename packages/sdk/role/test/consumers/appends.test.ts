@@ -74,3 +74,17 @@ t.test('a role with several elected holders can append, but cannot use sequence 
   await cluster.ask('report', null)
   t.strictSame(cluster.appended(USED), [{ n: 1 }])
 })
+
+t.test('a type that the role declares refuses unknown fields, as in a cluster', async t => {
+  const lines = z.array(z.object({ n: z.int() })).optional()
+  const SENT = defineEvent('sent', { lines, more: z.looseObject({ to: z.object({}).optional() }).optional() })
+  const send = defineAsk(z.looseObject({}), async (form, { append }) => void (await append(SENT, form)))
+  const proposes = { events: [USED] }
+  const cluster = harness(defineRole({ ...BASE, events: [SENT], proposes, asks: { send } })).grant()
+  await t.rejects(cluster.ask('send', { password: 'x' }), /payload\.password is not a field of sent/)
+  await t.rejects(cluster.ask('send', { lines: [{ n: 1, m: 2 }] }), /payload\.lines\[0\]\.m is not/)
+  await t.rejects(cluster.ask('send', { more: { to: { toString: 1 } } }), /payload\.more\.to\.toString is not/)
+  await cluster.ask('send', { more: { any: 1 } })
+  t.strictSame(cluster.appended(SENT), [{ more: { any: 1 } }])
+  t.ok(cluster.append('used', { n: 1, later: true }), 'the role that declares this one may know more fields')
+})
