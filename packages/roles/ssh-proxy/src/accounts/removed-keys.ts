@@ -4,11 +4,9 @@
  *
  * Each user's fingerprints are a resource of the kind `ssh-usage`, which outlives the user. Release 0.1.8 skips it.
  */
-import { warningLine } from '@hivemind/contracts'
-import type { Loss, ResourceRow, RoleFact, StateChanges } from '@hivemind/role'
+import { incomplete, type Loss, type ResourceRow, type RoleFact, type StateChanges } from '@hivemind/role'
 import * as z from 'zod'
 import { fingerprintsOf } from '../shared/public-key.ts'
-import { warningOf } from '../warning-types.ts'
 import { lossName } from './losses.ts'
 import { removalOf, USAGE_KIND, writeOf } from './usage/usage-log.ts'
 import type { WriteContext } from './view.ts'
@@ -124,23 +122,32 @@ export const barredKeyLoss = (name: string, key: string, owner: string): Loss =>
  * Call this before the keys are removed. It never throws, because nothing may stand in the way of a revocation.
  *
  * @param barred - for a configuration file: the users without access, whose keys alone are remembered
- * @returns a warning if a key could not be recorded
+ * @returns the error for `requireRecorded`
  */
 export async function rememberKeys(
   changes: readonly KeyChange[],
   context: WriteContext,
   barred?: ReadonlySet<string>
-): Promise<readonly string[]> {
+): Promise<Error | undefined> {
   const removals = changes.filter(({ name, before }) => before.length > 0 && (barred?.has(name) ?? true))
-  if (removals.length === 0) return []
+  if (removals.length === 0) return undefined
   const moved = new Set(changes.flatMap(addedKeys))
-  const error = await writeRecords(
+  return await writeRecords(
     removals.flatMap(change => context.view.removedKeys.remember(change, barred ? 'barred' : 'fingerprints', moved)),
     context
   )
-  return error === undefined
-    ? []
-    : [warningLine(warningOf('not-remembered', `a file could bring back the removed keys: ${error.message}`))]
+}
+
+/**
+ * Call this once the change is in force.
+ *
+ * @param notes - of the answer that the error replaces
+ * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with exit code 10
+ */
+export function requireRecorded(error: Error | undefined, notes: readonly string[]): void {
+  if (error === undefined) return
+  const found = `the change is in force, but an outdated file could undo it, because its record failed: ${error.message}`
+  throw incomplete([found, 'Make the same change in your files', ...notes].join('. '), { isPartial: true })
 }
 
 /** Call this after keys were added. A failure only means that a file needs `--accept` once more. */

@@ -1,10 +1,11 @@
 /** A file or a table undoes nothing that commands have taken from a user, and a new user inherits no bill. */
 
 import { USER } from '@hivemind/contracts'
-import type { Loss } from '@hivemind/role'
+import type { Loss, ResourceRow } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
 import { role } from '../../src/accounts/index.ts'
+import { USAGE_KIND } from '../../src/accounts/usage/usage-log.ts'
 import { dayOf, USAGE } from '../../src/shared/accounting.ts'
 import { fingerprintsOf } from '../../src/shared/public-key.ts'
 import { userOf } from '../../src/shared/user.ts'
@@ -182,3 +183,13 @@ t.test('the name of a removed user who has traffic in this month is refused', as
     t.strictSame(await refusalOf(holder.ask(ask, input)), ['repeats:user/ada'], ask)
   t.strictSame(await refusalOf(holder.ask('user-add', { name: 'bob' })), [])
 })
+
+for (const [ask, input] of REMOVALS)
+  t.test(`${ask} takes the key away, but exits with 10 if it cannot record that`, async t => {
+    const holder = await start(t)
+    // A record that the role cannot read is in the way of a new one.
+    const record = { ...rowsOf(holder)[0], id: 'R1', kind: USAGE_KIND, name: 'removed-keys.ada', definition: {} }
+    await holder.apply({ resources: [...holder.resources, record as ResourceRow] }).settled()
+    await t.rejects(holder.ask(ask, input), { message: /an outdated file could undo it/, details: { exit: 10 } })
+    t.notOk(rowsOf(holder).some(row => userOf(row).keys.includes(ADA)))
+  })

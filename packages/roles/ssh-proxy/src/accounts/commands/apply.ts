@@ -8,7 +8,7 @@ import { NEW_USER, type User, userName } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
-import { rememberKeys } from '../removed-keys.ts'
+import { rememberKeys, requireRecorded } from '../removed-keys.ts'
 import type { AccountsView, WriteContext } from '../view.ts'
 import { fileLosses, forgetRestored, isBarred } from './file-losses.ts'
 import { confirmBatch } from './withdrawal.ts'
@@ -81,14 +81,15 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(
       context
     )
     const changes = steps.map(({ user = null, settings }) => ({ before: user, fields: settings }))
-    const notes = [...unrecorded, ...(await confirmBatch(changes, results, context))]
+    const notes = await confirmBatch(changes, results, context)
+    requireRecorded(unrecorded, notes)
     return { refused, isWritten: true, notes } satisfies UserBatchAnswer
   },
   { needs: 'operator', ownNode: true, dryRun: true, announces: true, audit: ({ users }) => `${users.length} users` }
 )
 
 /** Without this, a file could remove a disabled or expired user, and the next one would admit their keys again. */
-async function rememberBarredKeys(steps: readonly Step[], context: WriteContext): Promise<readonly string[]> {
+async function rememberBarredKeys(steps: readonly Step[], context: WriteContext): Promise<Error | undefined> {
   const now = steadyNow()
   return await rememberKeys(
     steps.map(({ name, user, settings }) => ({ name, before: user?.keys ?? [], after: settings?.keys ?? [] })),

@@ -7,7 +7,7 @@ import { isFailover } from '../../shared/failover.ts'
 import { resetUsage } from '../enforcement.ts'
 import { type ImportStep, planImport } from '../import/plan.ts'
 import { type FileProblem, readUserFile } from '../import/user-file.ts'
-import { rememberKeys } from '../removed-keys.ts'
+import { rememberKeys, requireRecorded } from '../removed-keys.ts'
 import type { AccountsView } from '../view.ts'
 import { fileLosses, forgetRestored, keyChangeOf } from './file-losses.ts'
 import { confirmBatch } from './withdrawal.ts'
@@ -65,6 +65,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
     )
     const changes = plan.steps.map(({ user, fields }) => ({ before: user, fields }))
     const warnings = await confirmBatch(changes, results, { ...context, dryRun })
+    requireRecorded(unrecorded, [...(refused.length > 0 ? [`${refused.length} users were refused`] : []), ...warnings])
     const more = plan.notes.length - LISTED_MAX
     return {
       ...count,
@@ -72,7 +73,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
       refused: refused.length,
       dryRun,
       problems: refused.sort((one, other) => one.line - other.line).slice(0, LISTED_MAX),
-      notes: [...plan.notes.slice(0, LISTED_MAX), ...(more > 0 ? [`and ${more} more`] : []), ...unrecorded, ...warnings]
+      notes: [...plan.notes.slice(0, LISTED_MAX), ...(more > 0 ? [`and ${more} more`] : []), ...warnings]
     }
   },
   { needs: 'operator', ownNode: true, dryRun: true, announces: true, audit: ({ name = '' }) => name }

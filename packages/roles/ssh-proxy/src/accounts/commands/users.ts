@@ -3,7 +3,7 @@
  * proxies cannot write users, and answer the other commands (`ssh-proxy/commands.ts`).
  */
 
-import { USER, type UserDefinition, warningLine } from '@hivemind/contracts'
+import { USER, type UserDefinition } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
@@ -20,11 +20,10 @@ import {
   userOf
 } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
-import { warningOf } from '../../warning-types.ts'
 import { dueSuspension, resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
 import { parseField, storedKeyLines } from '../import/user-file.ts'
-import { forgetKeys, rememberKeys, writeRecords } from '../removed-keys.ts'
+import { forgetKeys, rememberKeys, requireRecorded, writeRecords } from '../removed-keys.ts'
 import type { AccountsContext, AccountsView, WriteContext } from '../view.ts'
 import { applyAsk } from './apply.ts'
 import { importAsk, importCommand } from './import.ts'
@@ -77,19 +76,16 @@ async function editUser(name: string, context: WriteContext, revise: (user: User
   const user = userOf(row)
   if (!user.enabled || isSuspended(user, steadyNow())) await announceWithdrawn([row], context)
   const warnings = isWithdrawal ? await confirmChange(row, context) : []
-  const unrecorded = await rememberLimits(before ?? user, user, context)
-  return { ...answerFor(user, context), removed, notes: [...removed, ...warnings, ...unrecorded] }
+  requireRecorded(await rememberLimits(before ?? user, user, context), warnings)
+  return { ...answerFor(user, context), removed, notes: [...removed, ...warnings] }
 }
 
-/** @returns a warning if what the command has taken could not be recorded */
-async function rememberLimits(before: User, after: User, context: WriteContext): Promise<readonly string[]> {
+/** @returns an error if what the command has taken could not be recorded */
+async function rememberLimits(before: User, after: User, context: WriteContext): Promise<Error | undefined> {
   const { formerLimits } = context.view
-  if (context.dryRun || formerLimits.afterCommand(before, after).length === 0) return []
+  if (context.dryRun || formerLimits.afterCommand(before, after).length === 0) return undefined
   await context.refresh().catch(() => {}) // The previous command may have written the record.
-  const error = await writeRecords(formerLimits.afterCommand(before, after), context)
-  return error === undefined
-    ? []
-    : [warningLine(warningOf('not-remembered', `an outdated file could undo this change: ${error.message}`))]
+  return await writeRecords(formerLimits.afterCommand(before, after), context)
 }
 
 /** The groups and keys that a change takes from a user, as sentences. */
@@ -198,10 +194,11 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     async ({ name, key, remove }, context) => {
       const before = userOf(await findUser(name, context)).keys
       const change = { name, before, after: revisedKeys(name, before, key, remove) }
-      const warnings = await rememberKeys([change], context)
+      const unrecorded = await rememberKeys([change], context)
       const answer = await editUser(name, context, ({ keys }) => ({ keys: revisedKeys(name, keys, key, remove) }))
       await forgetKeys([change], context)
-      return { ...answer, notes: [...answer.notes, ...warnings] }
+      requireRecorded(unrecorded, answer.notes)
+      return answer
     },
     { ...WRITE, announces: true }
   ),
@@ -214,10 +211,12 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     z.strictObject({ name }),
     async ({ name }, context) => {
       const row = await findUser(name, context)
-      const warnings = await rememberKeys([{ name, before: userOf(row).keys, after: [] }], context)
+      const unrecorded = await rememberKeys([{ name, before: userOf(row).keys, after: [] }], context)
       const { index } = await context.propose({ type: 'resource-removed', body: { id: row.id, from: row.version } })
       await announceWithdrawn([{ id: row.id, version: row.version + 1 }], context)
-      return { name, access: 'removed', notes: [...warnings, ...(await confirmWithdrawal(name, () => index, context))] }
+      const notes = await confirmWithdrawal(name, () => index, context)
+      requireRecorded(unrecorded, notes)
+      return { name, access: 'removed', notes }
     },
     WRITE
   )
