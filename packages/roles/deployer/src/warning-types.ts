@@ -20,7 +20,7 @@ export const warningTypes = {
   },
   'earlier-release': {
     reason: 'limit',
-    meaning: 'An order that repeats an earlier release also gets the mounts and rights that its code needs.'
+    meaning: 'A rollback moves data back to its earlier path, or ends a rollout together with its mounts and rules.'
   },
   'earlier-writers': { reason: 'limit', meaning: 'Operators could write to data before it became admin-only.' },
   'copy-reach': {
@@ -30,7 +30,7 @@ export const warningTypes = {
   'intent-unknown': {
     reason: 'limit',
     meaning:
-      'A volume starts empty, a variable is unset or unused, or a file resembles another project. That may be intended.'
+      'A new volume is not filled, a variable is unset or unused, or a file resembles another project. That may be intended.'
   },
   'data-unavailable': {
     reason: 'limit',

@@ -17,14 +17,14 @@ import { type NamedSpec, ownValue } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
 import { adminReasons } from '../state/rights.ts'
 import { warningOf } from '../warning-types.ts'
-import { type Change, type ChangeWith, choosesAccess, isOnlyShadow, writesRelease } from './change.ts'
+import { type Change, type ChangeWith, isChosen, isOnlyShadow, writesRelease } from './change.ts'
 import { announce, note, refuse, requireConsent, warn } from './check.ts'
 
-/** A first start has been accepted with its release, and a rollback must be able to take privileges back. */
+/** A first start has been accepted with its release. */
 export function volumesChangingHands(change: Change): Consequence[] {
-  const { app, origin, after, snapshot } = change
+  const { app, after, snapshot } = change
   const opened = openedVolumes(app, after.services, snapshot)
-  if (origin !== 'apply' || opened.length === 0 || isOnlyShadow(change))
+  if (!isChosen(change) || opened.length === 0 || isOnlyShadow(change))
     return warn('opens', warningOf('earlier-writers', accessWarnings(app, after.services, snapshot)))
   return requireConsent({
     kind: 'opens',
@@ -61,7 +61,7 @@ export function routeRules(change: ChangeWith<'release'>): Consequence[] {
   } = change
   const { losses, announcements, notes } = forecastAccess(record, takeover.routed, snapshot.view)
   if (!writesRelease(change) || isOnlyShadow(change)) return note(notes)
-  const openings = choosesAccess(change)
+  const openings = isChosen(change)
     ? requireConsent(losses)
     : announce(
         'opens',

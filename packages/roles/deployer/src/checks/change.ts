@@ -200,10 +200,10 @@ export const guardsWrittenFiles = ({ origin }: Pick<Change, 'origin'>): boolean 
 export const isOnlyShadow = ({ release }: Change): boolean => release?.request.shadow?.promote === false
 
 /**
- * Whether an order chooses the access rules of routes. A restart repeats them, and a rollback during a rollout only
+ * Whether an order chooses the mounts, rights and access rules of its release. A restart repeats them, and a rollback during a rollout only
  * does what a failure of that release would do.
  */
-export const choosesAccess = ({ origin, application }: Change): boolean =>
+export const isChosen = ({ origin, application }: Change): boolean =>
   origin === 'apply' || (origin === 'rollback' && application !== undefined && !isUnderway(application.app))
 
 /** For the rules that read the number of replicas from a spec. */

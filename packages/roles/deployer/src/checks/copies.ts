@@ -30,7 +30,7 @@ import { isRestricted } from '../state/rights.ts'
 import { listOf } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 import { warningOf } from '../warning-types.ts'
-import { type Change, type ChangeWith, choosesAccess, isOnlyShadow } from './change.ts'
+import { type Change, type ChangeWith, isChosen, isOnlyShadow } from './change.ts'
 import { announceDeletion, note, refuse, requireConsent, warn } from './check.ts'
 
 export function isolation({ app, origin }: Change): Consequence[] {
@@ -120,7 +120,7 @@ export function widerReachOfData(change: ChangeWith<'release'>): Consequence[] {
   if (name === undefined || source === undefined) return []
   const known = [presentSite(name, source, snapshot), presentSite(app, application, snapshot)]
   const reach = reachBeyond(siteAfter(record, takeover.routed, snapshot), known)
-  if (!choosesAccess(change)) return warnOfReach(app, name, reach)
+  if (!isChosen(change)) return warnOfReach(app, name, reach)
   const openings = reach.routes.map(route => openedCopy(name, route))
   return [...requireConsent(openings), ...warnOfReach(app, name, { ...reach, routes: [] })]
 }

@@ -6,7 +6,7 @@ import { listed, someOf } from '../lists.ts'
 import { hiddenVolumeRefusals } from '../releases/checks.ts'
 import { comesFromElsewhere, keptTraits, replacedProject, traitsOf } from '../releases/consequences/other-project.ts'
 import { imageVolumeRefusals, sharedDatabaseRefusals } from '../releases/image-volumes.ts'
-import { dataFindings } from '../releases/lost-data.ts'
+import { dataFindings, emptyStartRefusals } from '../releases/lost-data.ts'
 import { droppedMounts } from '../releases/mounts/dropped-mounts.ts'
 import { WrittenFiles } from '../releases/mounts/written-files.ts'
 import { ownMountsOf } from '../releases/protection.ts'
@@ -26,6 +26,7 @@ import {
   type ChangeWith,
   growingServices,
   guardsWrittenFiles,
+  isChosen,
   isOnlyShadow,
   runningCounts,
   type Service,
@@ -40,7 +41,16 @@ export function lostVolumes(change: Change): Consequence[] {
   // An unchanged file makes nothing worse, but whoever applies it expects its services to run.
   if (release?.draft.changed === false)
     return warn('warning', warningOf('data-unavailable', [...refusals, ...warnings]))
-  return [...refuse(refusals), ...warn('warning', warningOf('data-unavailable', warnings))]
+  return [...refuse([...refusals, ...emptyStarts(change)]), ...warn('warning', warningOf('data-unavailable', warnings))]
+}
+
+/** The volumes of a preview are disposable, and get no backups. */
+function emptyStarts(change: Change): string[] {
+  const { app, application, after, release, snapshot, now } = change
+  if (release === undefined || isOnlyShadow(change)) return []
+  if ((release.request.preview ?? application?.app.preview) !== undefined) return []
+  const keys = volumeIdentityOf(change).unconfirmedKeys(after.services, release.request.safeguards?.empty)
+  return emptyStartRefusals(app, keys, snapshot, now)
 }
 
 /** The snapshot comes only with the rollout, and a newer database upgrades the files that it finds at once. */
@@ -248,20 +258,15 @@ export function emptyReplacements(change: ChangeWith<'release'>): Consequence[] 
   return refuse([...identity.refusals(after.services, safeguards), ...renamed])
 }
 
-/** A rollback returns to the layout that its code needs, so it only says what that means. */
+/** A rollback may move data back to the path that its code needs, but leaves data behind only with consent. */
 export function movedVolumes(change: ChangeWith<'release'>): Consequence[] {
   const { app, application, origin, after, snapshot } = change
   if (isOnlyShadow(change)) return []
-  const losses = droppedMounts(app, presentServices(application), after.services, snapshot)
-  return origin === 'apply'
-    ? requireConsent(losses)
-    : announce(
-        'unprotects',
-        warningOf(
-          'earlier-release',
-          losses.map(({ text }) => text)
-        )
-      )
+  return droppedMounts(app, presentServices(application), after.services, snapshot).flatMap(({ isMoved, ...loss }) =>
+    origin === 'apply' || (isChosen(change) && !isMoved)
+      ? requireConsent(loss)
+      : announce('unprotects', warningOf('earlier-release', loss.text))
+  )
 }
 
 export function otherProject(change: ChangeWith<'release'>): Consequence[] {

@@ -1,7 +1,7 @@
 /** What the plan of an order says about volumes whose data is out of reach, or is about to be passed over. Pure. */
 
-import { adviceText, type DataSources, recoveryAdvice, restoreCommand } from '@hivemind/contracts'
-import { remedyText, shellLine } from '@hivemind/role'
+import { adviceText, hasOtherSource, recoveryAdvice } from '@hivemind/contracts'
+import { remedyText } from '@hivemind/role'
 import { supportsProtectedVolumes } from '../compat.ts'
 import { removalSteps } from '../problem-types.ts'
 import { needsRestore } from '../rollout/resources/restores.ts'
@@ -37,26 +37,35 @@ export function dataFindings(
     ({ name, external }) => (external ? name : volumeName(app, name))
   )
   const owed = mounts.filter(({ name }) => needsRestore(name, app, snapshot)).map(({ name }) => volumeName(app, name))
-  const { added = [], awaited = [] } = Object.groupBy(sourcesOf(app, mounts, snapshot, now), ({ name, disk }) =>
-    disk.state === 'blank' || (disk.state === 'removed' && !owed.includes(name)) ? 'added' : 'awaited'
+  const awaited = sourcesOf(app, mounts, snapshot, now).filter(
+    ({ name, disk }) => disk.state !== 'blank' && (disk.state !== 'removed' || owed.includes(name))
   )
   const advice = recoveryAdvice(awaited)
   const texts = advice === undefined ? [] : [adviceText(advice)]
   const isRefused = awaited.some(
     ({ name, disk }) => disk.state === 'removed' || (disk.state !== 'intact' && !served.includes(name))
   )
-  const warnings = added.filter(one => one.app === app).flatMap(emptyStartWarnings)
-  return isRefused ? { refusals: texts, warnings } : { refusals: [], warnings: [...texts, ...warnings] }
+  return isRefused ? { refusals: texts, warnings: [] } : { refusals: [], warnings: texts }
 }
 
-/** The command names the backup, because the empty volume may be backed up at once. */
-function emptyStartWarnings(volume: DataSources): readonly string[] {
-  const { name, backup, kept } = volume
-  const advice = kept.length === 0 ? undefined : recoveryAdvice([volume])
-  const found = `the volume ${name} starts empty, although it has`
-  if (advice !== undefined) return [`${found} a kept disk, which can only be recovered beforehand. ${advice.remedy}`]
-  if (backup === undefined) return []
-  return [`${found} a backup. To use that: ${shellLine(restoreCommand([volume]))} --at ${backup.name}`]
+/**
+ * An empty volume would take the name that a kept disk needs, and its backups would displace those with the data.
+ *
+ * @param keys - of the volumes that a release would create without anybody having asked for empty ones
+ */
+export function emptyStartRefusals(app: string, keys: readonly string[], snapshot: Snapshot, now: number): string[] {
+  if (!supportsProtectedVolumes(snapshot.view)) return []
+  const mounts = keys.map(name => ({ name, external: false }))
+  const recoverable = sourcesOf(app, mounts, snapshot, now).filter(
+    one => one.disk.state === 'removed' && hasOtherSource(one)
+  )
+  const advice = recoveryAdvice(recoverable)
+  if (advice === undefined) return []
+  const options = keys.filter(key => recoverable.some(({ name }) => name === volumeName(app, key)))
+  return [
+    `${advice.cause}, and would start empty although the data still exists. ${advice.remedy.replace(/\.$/, '')}. ` +
+      `To start without it: hivemind apply ${options.map(key => `--empty ${key}`).join(' ')}`
+  ]
 }
 
 /** A replica with volumes is removed only when it has certainly stopped, so waiting does not end such a removal. */

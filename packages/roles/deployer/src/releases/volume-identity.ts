@@ -86,12 +86,17 @@ export class VolumeIdentity {
     )
   }
 
+  /** The volumes that these services would create, and that `--empty` does not name. */
+  unconfirmedKeys(services: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
+    return [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
+      key => !this.#exists(key) && !empty.some(one => this.#means(one, key))
+    )
+  }
+
   /** The paths of a removed application or service are not on record, so a new service's key may be a renamed one. */
   unusedRefusals(wanted: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
     const newcomers = wanted.filter(({ name }) => this.#present.every(one => one.name !== name))
-    const added = [...new Set(ownMountsOf(newcomers).map(({ name }) => name))].filter(
-      key => !this.#exists(key) && !empty.some(one => this.#means(one, key))
-    )
+    const added = this.unconfirmedKeys(newcomers, empty)
     const prefix = volumeResource(this.#app, { name: '' })
     const used = new Set(
       [...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes).map(one => volumeResource(this.#app, one))

@@ -1,5 +1,13 @@
 /** Goal: `--replace` overwrites only a copy of its source, tells who gets at the data, and gives nobody more rights. */
-import { BACKUP_RECORD, GUEST_TOPICS, type RestorePlan, ROUTE, routeKey, volumeDefinition } from '@hivemind/contracts'
+import {
+  ADMIN_ONLY_MARK,
+  BACKUP_RECORD,
+  GUEST_TOPICS,
+  type RestorePlan,
+  ROUTE,
+  routeKey,
+  volumeDefinition
+} from '@hivemind/contracts'
 import t from 'tap'
 import { role } from '../../src/index.ts'
 import { APP } from '../../src/kinds.ts'
@@ -330,4 +338,43 @@ t.test('a plan tells the first size of a volume that is new, and has none in its
   ]
   const { notes } = await (await copied(file({ runtime: {} }))).plan(file({ runtime: {}, volumes }))
   t.match(notes.join('\n'), /^these new volumes start .* x-hivemind.size on its volume: new \(2.0 GiB\)$/m)
+})
+
+t.test('a removed volume with a backup starts empty only with --empty, or in a preview', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  record(deployer)
+  await t.rejects(deployer.apply(file()), /shop_data is gone.* app restore shop --volume data\b.* apply --empty data$/)
+  t.same((await deployer.order('restore', { volumes: ['data'] }, DRY)).refusals, [], 'the advice works')
+  t.same((await deployer.plan(file({}, 'fresh'))).refusals, [])
+  t.same((await deployer.apply(file(), { expiresSeconds: 3_600 }, DRY)).refusals, [])
+  await deployer.apply(file(), { safeguards: { empty: ['data'] } })
+  t.same((await deployer.plan(file({ content: 'v2' }))).refusals, [], 'it is said once')
+})
+
+t.test('a rollback does not start on an empty volume in place of a removed one', async t => {
+  const deployer = await copied()
+  await deployer.apply(file({}, 'fresh'), { safeguards: { empty: ['fresh'] } })
+  deployer.end('succeeded')
+  deployer.put('vm', 'volume.shop_data', null)
+  await t.rejects(deployer.order('rollback', { release: 1 }), /app restore shop --volume data\b/)
+  t.same((await deployer.order('restore', { volumes: ['data'] }, DRY)).refusals, [], 'the advice works')
+})
+
+t.test('a removed volume with a kept disk does not start empty', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  const facts = { v1: { kept: { id: 'V1', name: 'volume.shop_data', deleteAt: 0 } } }
+  deployer.role.apply({
+    members: [{ id: 'a', name: 'a', addresses: [], reachable: true }],
+    feeds: [{ topic: GUEST_TOPICS.guests, origin: 'a', boot: 1, seq: 1, at: 0, facts }]
+  })
+  await t.rejects(deployer.apply(file()), /volume adopt V1 --node a.* apply --empty data/)
+})
+
+t.test('a rollback opens admin-only data only with consent', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  await deployer.deploy(file(), ADMIN)
+  deployer.put('vm', 'volume.shop_data', volumeDefinition(), { 'hivemind-app': 'shop' })
+  await deployer.deploy(file(CLOSED), ADMIN)
+  deployer.put('vm', 'volume.shop_data', volumeDefinition(), { 'hivemind-app': 'shop', ...ADMIN_ONLY_MARK })
+  t.same(await lossesOf(async terms => await deployer.order('rollback', {}, terms), ADMIN), ['opens:shop'])
 })

@@ -133,6 +133,17 @@ t.test('a rollback keeps a host path that was added since', async t => {
   t.strictSame(changesIn(await deployer.order('rollback', {}, ADMIN)), ['db change: image'])
 })
 
+t.test('a rollback needs consent to leave data behind, but not to move it back', async t => {
+  for (const [later, losses] of [
+    [onHost('/srv/new'), ['deletes:shop/db:/data']],
+    [onHost('/srv/db', '/moved'), []]
+  ] as const) {
+    const deployer = await serving({ db: onHost('/srv/db') })
+    await lossesOf(async terms => await deployer.deploy({ db: later }, terms), ADMIN)
+    t.strictSame(await lossesOf(async terms => await deployer.order('rollback', {}, terms), ADMIN), losses)
+  }
+})
+
 const withUrl = (URL: string, fields = {}) => ({ web: { environment: { URL }, ...fields } })
 const FILLED = { filled: ['KEY'], blank: [] }
 const BLANK = { filled: [], blank: ['KEY'] }

@@ -6,7 +6,7 @@ export const emptyOption = {
   kind: 'text',
   value: 'VOLUME',
   repeats: true,
-  about: 'Mount this new, empty volume in place of an existing one. The old volume keeps its data.'
+  about: 'Start this volume empty, in place of an existing or removed one. The old data is kept.'
 } as const
 
 export const takeFromOption = {

@@ -18,13 +18,16 @@ import type { Snapshot } from '../../state/snapshot.ts'
 const isSame = (one: ServiceMount, other: ServiceMount): boolean =>
   one.kind === other.kind && one.source === other.source
 
+/** `isMoved`: the service still has all of the data, at another path. */
+type DroppedMount = Loss & { readonly isMoved?: boolean }
+
 /** @param present - the services of the releases that run */
 export function droppedMounts(
   app: string,
   present: readonly NamedSpec[],
   wanted: readonly NamedSpec[],
   snapshot: Snapshot
-): Loss[] {
+): DroppedMount[] {
   const volumeAt = ({ spec }: NamedSpec, path: string) => spec.volumes.find(one => one.path === path)
   function exists(service: NamedSpec, { path }: ServiceMount): boolean {
     const volume = volumeAt(service, path)
@@ -35,7 +38,7 @@ export function droppedMounts(
     return `the volume ${volumeAt(service, path)?.external ? source : volumeName(app, source)}`
   }
 
-  function lossesOf(service: NamedSpec, old: NamedSpec, mount: ServiceMount): Loss[] {
+  function lossesOf(service: NamedSpec, old: NamedSpec, mount: ServiceMount): DroppedMount[] {
     const { name, spec } = service
     const { path } = mount
     const mounts = serviceMounts(spec)
@@ -69,13 +72,9 @@ export function droppedMounts(
     // A new service follows all removed ones, but is a renamed one only if it has the same image or the same data.
     if (old.name !== name && moved === undefined && old.spec.imageSource !== spec.imageSource) return []
     const fate = moved === undefined ? 'which keeps its files' : `which is now at ${moved.path}`
-    return [
-      loss(
-        path,
-        `takes from ${name} its data at ${path}, ${title}, ${fate}`,
-        `If a file is missing, add it. To keep the data, mount ${title} at ${path} again.`
-      )
-    ]
+    const text = `takes from ${name} its data at ${path}, ${title}, ${fate}`
+    const remedy = `If a file is missing, add it. To keep the data, mount ${title} at ${path} again.`
+    return [{ ...loss(path, text, remedy), isMoved: moved !== undefined }]
   }
 
   return wanted.flatMap(service =>
