@@ -55,7 +55,7 @@ export function dataFindings(
  */
 export function emptyStartRefusals(app: string, keys: readonly string[], snapshot: Snapshot, now: number): string[] {
   if (!supportsProtectedVolumes(snapshot.view)) return []
-  const mounts = keys.map(name => ({ name, external: false }))
+  const mounts = keys.map(name => ({ name }))
   const recoverable = sourcesOf(app, mounts, snapshot, now).filter(
     one => one.disk.state === 'removed' && hasOtherSource(one)
   )
