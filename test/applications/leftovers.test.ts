@@ -100,7 +100,7 @@ t.test('the commands that a revocation lists remove what the token has left', as
     if (second === undefined) await site.a.run(first.startsWith('apply') ? `${first} -f ${file}` : first)
     else await site.a.run(first).catch(async () => expectOk(await site.a.try(second, { input: 'fresh' })))
   }
-  t.equal(await inside(observe), 'clean ours fresh\n')
+  t.equal(await inside(observe), 'clean fresh fresh\n', 'a variable that is in use gets a new value')
   t.equal(containersOf(site, 'b').length, 1)
 })
 

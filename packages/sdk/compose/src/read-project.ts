@@ -60,6 +60,8 @@ export function openProject(options: ReadOptions): OpenedProject {
     const named = options.profiles ?? []
     const profiles = named.length > 0 ? named : (lookup('COMPOSE_PROFILES') ?? '').split(',').map(one => one.trim())
     const compiled = compileServices(root, profiles, { sources, directory, lookup })
+    sources.rejectCutSecrets()
+    sources.stopIfRejected()
     return {
       name: given.name,
       directory,
@@ -67,8 +69,8 @@ export function openProject(options: ReadOptions): OpenedProject {
       privateFiles: [...sources.privateFiles],
       ...compiled,
       notes: sources.notes,
-      variables: sources.variables.names,
-      unset: sources.variables.usedGaps.map(unsetVariableOf),
+      variables: sources.variables.names(sources.stored),
+      unset: sources.variables.usedGaps(sources.stored).map(unsetVariableOf),
       stored,
       isNamedByFolder: given.isNamedByFolder
     }

@@ -9,7 +9,7 @@ import { unsetVariableRefusals } from '../releases/unset-variables.ts'
 import { jobRefusals } from '../rollout/runs/schedules.ts'
 import { warningOf } from '../warning-types.ts'
 import { type Change, type ChangeWith, demandingServices } from './change.ts'
-import { refuse, warn } from './check.ts'
+import { refuse, requireConsent, warn } from './check.ts'
 import { adminOnlyRoutes, adminOnlyServices, adminOnlyVolumes, reservedName } from './rights.ts'
 
 export function missingImages(change: Change): Consequence[] {
@@ -26,10 +26,11 @@ export function lostValues(change: ChangeWith<'release'>): Consequence[] {
   const isClosed = [adminOnlyServices, reservedName, adminOnlyVolumes, adminOnlyRoutes].some(
     check => check(change).length > 0
   )
-  return refuse([
+  const refusals = refuse([
     ...variables.refusals(parts, isClosed),
     ...unsetVariableRefusals(request.safeguards?.unset ?? [], draft.services, application, parts)
   ])
+  return refusals.length > 0 ? refusals : requireConsent(variables.losses(draft, parts))
 }
 
 export function invalidSchedules({ after, snapshot: { view } }: Change): Consequence[] {

@@ -95,7 +95,7 @@ async function releaseRequestFor(
   if (application === undefined || release === undefined || templates === undefined) return undefined
   const { variables, set, text } = result
   const write = async (number: number): Promise<unknown> => await writeSet({ ...set, release: number }, text, context)
-  const change = { variables, assigned: [...assigned.keys()], write }
+  const change = { variables, assigned: [...assigned.keys()], removed, write }
   const request: ReleaseRequest = {
     ...repeating(release, await readServices(application, release, context), application),
     origin: 'env',

@@ -9,7 +9,7 @@ import {
   type Templating,
   withoutGiven
 } from '@hivemind/contracts'
-import type { Caller } from '@hivemind/role'
+import type { Caller, Loss } from '@hivemind/role'
 import { comparableTemplates, supportsVariables } from '../compat.ts'
 import { type Release, type SecretUse, VARIABLE_SET } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
@@ -23,6 +23,14 @@ import { Snapshot } from '../state/snapshot.ts'
 import { namesIn, type RecordedSet, setsOf } from '../state/variable-sets.ts'
 import type { View } from '../view.ts'
 import { Filler } from './filling.ts'
+import {
+  missingPasswordLoss,
+  missingPasswords,
+  namesInComposeFile,
+  removedValueLoss,
+  startsAlike,
+  usesVariable
+} from './missing-values.ts'
 import { encodeTemplates, readTemplates, readVariables, type Variables } from './storage.ts'
 
 /** What `app env` changes together with its release. */
@@ -30,6 +38,7 @@ export interface VariablesChange {
   readonly variables: Variables
   /** The names that get a value. */
   readonly assigned: readonly string[]
+  readonly removed: readonly string[]
   readonly write: (release: number) => Promise<unknown>
 }
 
@@ -163,6 +172,26 @@ export class ReleaseVariables {
     ]
   }
 
+  losses(draft: Draft, parts: PrivateParts): Loss[] {
+    const { app, origin, change } = this.#request
+    if (origin === 'restart') return []
+    const templatesOf = (service: string) => ownValue(this.#templates ?? {}, service)
+    const changed = draft.services.filter(one => one.keeps === undefined)
+    if (change !== undefined) {
+      return change.removed.flatMap(name => {
+        const users = changed.map(one => one.name).filter(service => usesVariable(templatesOf(service), name))
+        return users.length === 0 ? [] : removedValueLoss(app, name, someOf(users))
+      })
+    }
+    return changed.flatMap(service => {
+      const before = this.#servingPart(service.name, parts)
+      if (before !== undefined && startsAlike(service, { spec: before.spec, private: before.part ?? null })) return []
+      const known = missingPasswords(before && ownValue(this.#present.serving ?? {}, before.name), this.#stored)
+      const missing = missingPasswords(templatesOf(service.name), this.#stored).difference(known)
+      return [...missing].map(name => missingPasswordLoss(app, name, service.name))
+    })
+  }
+
   get notes(): string[] {
     const given =
       this.#request.origin === 'apply' && this.#stored.size > 0
@@ -182,13 +211,14 @@ export class ReleaseVariables {
     const { onTrial } = this.#present
     const { used, unset } = this.#filler
     if (origin === 'apply') return [] // The command line has noted what is not set, with its line.
+    const named = new Set(Object.values(this.#templates ?? {}).flatMap(namesInComposeFile))
     return [
       ...(onTrial === undefined ? [] : [`this ends release ${onTrial.release}, so its change of variables is undone`]),
       ...listed(
         'no environment or secret of the serving release uses these variables',
         change?.assigned.filter(name => !used.has(name)) ?? []
       ),
-      ...listed('these variables have no value', origin === 'restart' ? [] : [...unset].sort())
+      ...listed('these variables have no value', origin === 'restart' ? [] : [...unset.intersection(named)].sort())
     ]
   }
 
@@ -212,7 +242,7 @@ export class ReleaseVariables {
     const { application } = this.#present
     const serving = application === undefined ? [] : servicesOf(application, application.app.serving)
     const [before] = predecessorsOf(service, serving, this.services)
-    return before && { name: before.name, part: parts.get(before.secret) }
+    return before && { name: before.name, spec: before.spec, part: parts.get(before.secret) }
   }
 
   /** Without templates nothing can be filled in, so a key that was rotated would come back. */

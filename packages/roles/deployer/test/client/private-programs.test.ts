@@ -188,3 +188,34 @@ t.test('a password in the arguments of a run is a loss', async t => {
   t.strictSame(await run('psql', 'postgres://shop:hunter2@db/shop'), ['reveals:shop/web'])
   t.strictSame(await run('sh', '-c', 'program --password "$NAME"'), [])
 })
+
+t.test('a command without the value of its password is a loss, unless it says so or is stored like that', async t => {
+  for (const [web, environment, expected] of [
+    [REDIS, {}, ['unprotects:shop/PASSWORD']],
+    [{ entrypoint: ['serve', '--auth=$API_TOKEN'] }, {}, ['unprotects:shop/API_TOKEN']],
+    [REDIS, { PASSWORD: '' }, []],
+    [{ command: 'redis-server --requirepass ${PASSWORD:-}' }, {}, []],
+    [{ command: 'serve $FLAGS' }, {}, []]
+  ] as const) {
+    const shop = new Shop().finish()
+    t.strictSame((await shop.ship(web, environment)).losses, expected, JSON.stringify(web))
+    t.strictSame((await shop.ship({ ...web, hostname: 'other' }, environment)).losses, [])
+  }
+  const earlier = new Shop()
+  await earlier.ship(REDIS)
+  t.strictSame((await earlier.finish().ship({ ...REDIS, hostname: 'other' })).losses, [])
+  t.strictSame((await earlier.ship({ command: `${REDIS.command} --save 1` })).losses, [])
+})
+
+t.test('the refusal of a typed password says where it is, without its value', async t => {
+  for (const [command, place] of [
+    ['redis-server --save 1 --requirepass hunter2', '(word 5, after --requirepass)'],
+    ['serve -v --api-token=hunter2', '(word 3, after --api-token)'],
+    ['redis-cli -a hunter2 ping', '(word 3, after -a)'],
+    ['sh -c "cd /; PGPASSWORD=hunter2 psql"', '(word 3, after PGPASSWORD)']
+  ] as const) {
+    const plan = JSON.stringify((await new Shop().finish().ship({ command })).result)
+    t.match(plan, place)
+    t.notMatch(plan, 'hunter2')
+  }
+})

@@ -20,7 +20,7 @@ import * as z from 'zod'
 import { templated } from '../../src/client/cluster/stored-variables.ts'
 import { VARIABLE_SET } from '../../src/kinds.ts'
 import { findApplication, readApplications, servicesOf } from '../../src/state/applications.ts'
-import { ADMIN, changesIn, Deployer, fused, imageOf, OPERATOR } from '../deployer.ts'
+import { ADMIN, changesIn, Deployer, fused, imageOf, lossesOf, OPERATOR } from '../deployer.ts'
 import { Model } from '../model/model.ts'
 
 type Values = Readonly<Record<string, string>>
@@ -232,7 +232,8 @@ t.test('unset leaves the default of the file, and is refused if the file require
   const shop = start()
   await shop.ship(FILE, { KEY: 'old', MODE: 'slow' })
   await shop.set({ KEY: 'old', MODE: 'slow' })
-  shop.pass(await shop.order('env-unset', { variables: ['KEY', 'MODE'] }))
+  const accept = ['unprotects:shop/KEY', 'unprotects:shop/MODE']
+  shop.pass(await shop.order('env-unset', { variables: ['KEY', 'MODE'] }, { ...OPERATOR, accept }))
   t.strictSame(await shop.seen(), { MODE: 'fast' })
   t.equal((await shop.ship(FILE)).changed, false)
   await t.rejects(shop.order('env-unset', { variables: ['KEY'] }), /has no stored variable KEY/)
@@ -413,4 +414,36 @@ t.test('variables that are set before the first start reach it, and its jobs are
   const name = servicesOf(application, release).find(one => one.name === 'web')?.secret
   t.strictSame(JSON.parse(String(await shop.role.ask('peek', { name }, ADMIN))).environment, { A: 'one', B: 'two' })
   t.equal(application.releases.get(release)?.restores, undefined)
+})
+
+t.test('unsetting a variable is a loss if a service would get another value', async t => {
+  for (const [file, expected] of [
+    [web('environment: [TOKEN]'), ['unprotects:shop/TOKEN']],
+    [web('environment: ["A=${TOKEN:-dev}"]'), ['unprotects:shop/TOKEN']],
+    [web('env_file: .env'), ['unprotects:shop/TOKEN']],
+    [web('environment: ["A=${TOKEN:-same}"]'), []],
+    [web('environment: [OTHER]'), []]
+  ] as const) {
+    const shop = start()
+    await shop.set({ TOKEN: 'same' })
+    await shop.ship(file)
+    t.strictSame(await lossesOf(terms => shop.order('env-unset', { variables: ['TOKEN'] }, terms)), expected, file)
+  }
+})
+
+t.test('the rest of a value that a $ has cut is in no resource, warning or refusal', async t => {
+  const shop = start()
+  const files = (P: string): Values => withFiles('environment: [P, KEY]', { '.env': `P=${P}` })
+  await shop.ship(files('head$Tail9'))
+  const plan = shop.pass(await shop.set({ KEY: 'a' }))
+  t.notMatch(JSON.stringify([plan, shop.role.resources]), 'Tail9')
+  await t.rejects(shop.ship(files('$Tail9')), /not set: P\. .*single quotes/)
+  await shop.ship(files('longer$Tail9'))
+})
+
+t.test('a stored variable fills or overrides a password of .env that a $ would cut', async t => {
+  for (const keys of ['environment: [DB_PASSWORD]', 'env_file: .env']) {
+    for (const name of ['DB_PASSWORD', 'OTHER'])
+      t.doesNotThrow(() => read(withFiles(keys, { '.env': 'DB_PASSWORD=$OTHER' }), { stored: [name] }))
+  }
 })

@@ -78,6 +78,7 @@ export function compileEnvironment(service: Value, project: ProjectContext): Env
     if (file !== undefined) {
       for (const pair of file.values) values.set(...pair)
       for (const [key, names] of file.gaps) if (file.values.has(key) || !values.has(key)) gaps.set(key, names)
+      if (isDotEnv) for (const key of sources.stored) gaps.delete(key)
     } else if (isRequired && isDotEnv && sources.stored.size > 0) lacksDotEnv = true
     else if (isRequired) item.reject(`there is no file ${sources.shown(path)}${isDotEnv ? STORE_ADVICE : ''}`)
   }

@@ -85,11 +85,12 @@ export class Value {
   /** Declare that variables which are not set are missing from the value, or from one of its entries. */
   lacks(gaps: Gaps, ...entry: readonly string[]): void {
     const { stored, variables } = this.#sources
+    const nameOf = (gap: Gaps[number]): string => (typeof gap === 'string' ? gap : gap.name)
     variables.use(
       [...this.#path, ...entry],
-      gaps.filter(name => !stored.has(name))
+      gaps.filter(gap => !stored.has(nameOf(gap)))
     )
-    const needed = gaps.find(name => stored.has(name))
+    const needed = gaps.map(nameOf).find(name => stored.has(name))
     if (needed !== undefined && !TEMPLATED.test(this.pattern)) this.reject(needsLocalValue(needed))
   }
 

@@ -4,11 +4,13 @@
  */
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
+import { isSecretName } from '@hivemind/base'
 import type { Template } from '@hivemind/contracts'
 import { type Place, RefusedFile, type Remark, refuse } from '../remarks.ts'
 import { parseEnvFile, parseRawEnvFile } from '../syntax/env-file.ts'
 import { readText } from '../text-file.ts'
 import { YAML_LIMITS } from '../yaml/parse.ts'
+import type { Dangling } from '../yaml/tree.ts'
 import { type Gaps, joinGaps, VariableUses } from './variable-uses.ts'
 
 export type Lookup = (name: string) => string | undefined
@@ -30,6 +32,9 @@ export const isFile = (path: string): boolean => existsSync(path) && !statSync(p
 
 const unsetMessage = (name: string): string => `the variable ${name} is not set, and is treated as empty`
 
+const danglingMessage = (entry: string): string =>
+  `in the value of ${entry}, a $ refers to an unset variable; use single quotes for a literal $, or set the variable`
+
 export class Sources {
   /** The names of the variables that the cluster stores. They are known only once the project has its name. */
   stored: ReadonlySet<string> = new Set()
@@ -42,6 +47,7 @@ export class Sources {
   readonly #notes = new Map<string, Remark>()
   readonly #reasons = new Map<string, Remark>()
   readonly #unset = new Set<string>()
+  readonly #dangling: Dangling[] = []
   #characters = 0
 
   /** @param directory - messages name files relative to it */
@@ -53,7 +59,10 @@ export class Sources {
 
   get notes(): readonly Remark[] {
     const untrue = new Set([...this.stored].map(unsetMessage))
-    return inOrder(this.#notes).filter(({ message }) => !untrue.has(message))
+    const notes = new Map(this.#notes)
+    for (const { name, entry, place } of this.#dangling)
+      if (!this.stored.has(name)) add(notes, place, danglingMessage(entry), '')
+    return inOrder(notes).filter(({ message }) => !untrue.has(message))
   }
 
   shown(path: string): string {
@@ -93,6 +102,14 @@ export class Sources {
     if (this.#reasons.size > 0) throw new RefusedFile(inOrder(this.#reasons))
   }
 
+  /** Reject the passwords that would get into the release without what follows a `$`. */
+  rejectCutSecrets(): void {
+    for (const { entry, via, place, path } of this.variables.cutValues(this.stored)) {
+      if (path[0] === 'secrets' || [entry, ...via, ...path.slice(3)].some(isSecretName))
+        this.reject(place, danglingMessage(entry))
+    }
+  }
+
   noteUnset(name: string, place: Place): void {
     if (!this.#unset.has(name)) this.note(place, unsetMessage(name))
     this.#unset.add(name)
@@ -117,24 +134,31 @@ export class Sources {
     const gaps = new Map<string, Gaps>()
     const templates = new Map<string, Template>()
     let ofEntry: Gaps = []
+    const unset = new Map<string, Place>()
     const values = (isRaw ? parseRawEnvFile : parseEnvFile)(this.text(path, from), {
       file: this.shown(path),
       lookup,
       isStored: name => this.stored.has(name),
       refer: (name, value) => this.variables.refer(name, value),
       onUnset: (name, place) => {
-        this.noteUnset(name, place)
-        ofEntry = joinGaps(ofEntry, [name])
+        this.variables.dangle(name)
+        unset.set(name, place)
       },
       onDefault: name => {
+        this.variables.read(name, undefined)
         ofEntry = joinGaps(ofEntry, [name])
       },
       onRead: (name, value, place) => {
         this.spend(value?.length ?? 0, place)
-        ofEntry = joinGaps(ofEntry, this.variables.read(name, value))
+        if (value !== undefined) ofEntry = joinGaps(ofEntry, this.variables.read(name, value))
       },
       onEntry: (name, value, template) => {
-        if (value !== undefined) this.variables.define(name, value, ofEntry, template)
+        const dangling = [...unset].map(([one, place]) => ({ name: one, entry: name, place, via: [] }))
+        for (const one of dangling) if (this.#dangling.length < REMARKS_MAX) this.#dangling.push(one)
+        unset.clear()
+        ofEntry = joinGaps(ofEntry, dangling)
+        if (value === undefined) this.variables.read(name, undefined)
+        else this.variables.define(name, value, ofEntry, template)
         templates.set(name, template)
         gaps.set(name, value === undefined ? [name] : ofEntry)
         ofEntry = []

@@ -7,6 +7,15 @@ interface Located extends Place {
   readonly tag?: '!reset' | '!override'
 }
 
+/** A `$` in an entry of an env file, before a name that has no value or default. */
+export interface Dangling {
+  readonly name: string
+  readonly entry: string
+  readonly place: Place
+  /** The variables that have passed the value of the entry on. */
+  readonly via: readonly string[]
+}
+
 export interface Scalar extends Located {
   readonly kind: 'scalar'
   readonly value: string | number | boolean | null
@@ -14,8 +23,8 @@ export interface Scalar extends Located {
   readonly text: string
   /** Its variables that are named like secrets. */
   readonly secrets?: readonly SecretVariable[]
-  /** Names of the variables that are missing from it, because they are not set. */
-  readonly gaps?: readonly string[]
+  /** The variables that are missing from it, because they are not set. */
+  readonly gaps?: ReadonlyArray<string | Dangling>
   /** How the text is made of variables. */
   readonly template?: Template
 }

@@ -40,8 +40,8 @@ export const appEnv = defineCommand({
     'A stored variable overrides the shell and .env in the environment, secrets and configs of services, so apply ' +
     'does not need its value. set asks for the value, or reads stdin; the trailing newline of a single line is ' +
     'removed. set and unset replace the services that use the variable, without a build. If that release fails, the ' +
-    'previous value is restored and the exit code is 1. Both need the same permissions as apply, and also work ' +
-    'before the first apply. list shows no values.',
+    'previous value is restored and the exit code is 1. To unset a variable that a service uses, add --accept. ' +
+    'Both need the same permissions as apply, and also work before the first apply. list shows no values.',
   examples: [
     'hivemind app env set shop STRIPE_KEY',
     'hivemind app env set shop --file .env',
@@ -122,7 +122,9 @@ async function readFile(context: Context, app: string, file: string): Promise<En
     name => (gaps.get(name)?.length ? 'incomplete' : 'derived')
   )
   const stored = incomplete.length === 0 ? [] : await fetchStoredNames(context, app)
-  const needingStored = incomplete.filter(name => gaps.get(name)?.some(gap => stored.includes(gap)))
+  const needingStored = incomplete.filter(name =>
+    gaps.get(name)?.some(gap => stored.includes(typeof gap === 'string' ? gap : gap.name))
+  )
   if (needingStored.length > 0) {
     throw usageError(
       `these values refer to a stored variable, which this machine cannot read: ${someOf(needingStored)}`,
