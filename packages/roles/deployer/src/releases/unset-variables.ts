@@ -71,7 +71,7 @@ export function unsetVariableRefusals(
     : [
         `release ${release.number} has values that would be lost, because these variables are not set: ${someOf(names)}. ` +
           `Store them with ${store}, or set them in your shell, in .env or with ` +
-          `--env-file. In such a file, a literal $ needs single quotes. ` +
+          '--env-file. In such a file, a literal $ needs single quotes. ' +
           `To drop a value on purpose, set it to nothing: ${names[0]}=`
       ]
 }

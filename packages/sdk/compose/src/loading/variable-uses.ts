@@ -67,9 +67,7 @@ export class VariableUses {
 
   /** The dangling references in the release whose values no stored variable overrides. */
   cutValues(stored: ReadonlySet<string>): readonly UsedDangling[] {
-    return [...this.#used.values()]
-      .filter(gap => 'entry' in gap)
-      .filter(({ via }) => !via.some(one => stored.has(one)))
+    return [...this.#used.values()].filter(gap => 'entry' in gap).filter(({ via }) => !via.some(one => stored.has(one)))
   }
 
   dangle(name: string): void {
