@@ -1,5 +1,5 @@
 /** The holder: keeps a worker for each subject, and limits how many of them run restic at once. */
-import { withSeedOf } from './keys/rotation.ts'
+import { withSeedOf } from './health/rotation.ts'
 import type { Step } from './steps.ts'
 import type { OpenStore } from './store.ts'
 import { TARGET_SECRET, type Target, target } from './target.ts'

@@ -5,7 +5,7 @@
 import { type BackupJob, type BackupPart, isMisdated } from '@hivemind/contracts'
 import type { Config } from './config.ts'
 import { presentBackups, presentSecret } from './health/generations.ts'
-import { emptiedFolders } from './keys/rotation.ts'
+import { emptiedFolders } from './health/rotation.ts'
 import { awaitingUpload, type Moment, momentOf, uploadedBy, uploadOrders } from './release-snapshots.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
 import { type Backup, type BackupView, CLUSTER, isRegular, type Job, newestWith, type Subject } from './view.ts'

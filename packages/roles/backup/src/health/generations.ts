@@ -1,6 +1,6 @@
 /**
  * Which repository of a subject takes its new backups. A repair changes nothing in a damaged repository, but begins the
- * next *generation* beside it, and a new recovery key begins again with the first generation (`keys/`). Each
+ * next *generation* beside it, and a new recovery key begins again with the first generation (`rotation.ts`). Each
  * repository has a secret of its own, so a record still leads to the one that has its data.
  */
 import type { RepositoryAccess, RepositoryHealth } from '@hivemind/contracts'

@@ -4,10 +4,10 @@
  * derived from the new key. The cluster keeps the old passwords for as long as it lists a backup that needs them. Pure.
  */
 import { keyIdOf } from '@hivemind/system/restic'
-import { backupsIn, type FormerPlace, formerPlaces, presentPlace } from '../health/generations.ts'
 import { awaitingUpload } from '../release-snapshots.ts'
 import { seedOf, type Target } from '../target.ts'
 import { type BackupView, CLUSTER, type Subject } from '../view.ts'
+import { backupsIn, type FormerPlace, formerPlaces, presentPlace } from './generations.ts'
 
 /** This many of the newest seeds stay even if the log does not use them, because a worker may be about to. */
 const RECENT_SEEDS = 10

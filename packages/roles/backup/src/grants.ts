@@ -1,10 +1,10 @@
 /** Keeps a subject's repositories in the log: their resource, and the secrets with which hypervisors open them. */
 import { BACKUP_REPOSITORY, type DefinitionOf } from '@hivemind/contracts'
-import { allPlaces, presentPlace } from '../health/generations.ts'
-import { accessTo, digestOf, grantOf, secretOf, type Target } from '../target.ts'
-import { type BackupView, CLUSTER, type Subject } from '../view.ts'
-import type { Session } from '../worker.ts'
-import { placesLeftBy } from './rotation.ts'
+import { allPlaces, presentPlace } from './health/generations.ts'
+import { placesLeftBy } from './health/rotation.ts'
+import { accessTo, digestOf, grantOf, secretOf, type Target } from './target.ts'
+import { type BackupView, CLUSTER, type Subject } from './view.ts'
+import type { Session } from './worker.ts'
 
 type Fields = Partial<Pick<DefinitionOf<typeof BACKUP_REPOSITORY>, 'granted' | 'prunedAt' | 'keyId' | 'earlier'>>
 
