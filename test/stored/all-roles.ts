@@ -83,8 +83,6 @@ async function enableRoles(site: Site, node: Node): Promise<void> {
     stdio: 'ignore'
   })
   for (const line of [
-    'role enable hypervisor --on a --config {"reservedMiB":0}',
-    'role enable nginx --on a --config {"port":8080,"httpsPort":8443}',
     'role enable ssh-proxy --on a --config {"port":2222,"targets":["127.0.0.1:8080"]}',
     ...['certificates', 'fleet', 'floating-ip', 'package-server', 'hivemind-notifier'].map(
       role => `role enable ${role} --on a`
@@ -98,7 +96,12 @@ async function enableRoles(site: Site, node: Node): Promise<void> {
   await typeInside(node, 'user quota ada 50GB/month')
 }
 
-async function deploy(site: Site, node: Node): Promise<void> {
+export async function enableApplicationRoles(node: Node): Promise<void> {
+  await typeInside(node, 'role enable hypervisor --on a --config {"reservedMiB":0}')
+  await typeInside(node, 'role enable nginx --on a --config {"port":8080,"httpsPort":8443}')
+}
+
+export async function deploy(site: Site, node: Node): Promise<void> {
   site.write('empty.tar', dockerArchive({}, [[{ type: 'file', name: 'srv/index.html', text: 'notes' }]]))
   mkdirSync(site.path('repository'))
   const { item } = JSON.parse(await typeInside(node, 'secret rotate -o json'))
@@ -114,6 +117,7 @@ async function deploy(site: Site, node: Node): Promise<void> {
 }
 
 export async function fillAllRoles(site: Site, node: Node): Promise<void> {
+  await enableApplicationRoles(node)
   await enableRoles(site, node)
   site.write('tally/index.ts', TALLY)
   await typeInside(node, `role enable ${HOME}/tally --on a`)

@@ -1,6 +1,7 @@
 /**
  * `npm run record:data -- VERSION...`: lets releases write their folders here. Each has the data directory of a single
  * voter, with a snapshot and a log after it, the code of a team's role, and what the release has shown of its data.
+ * Beside it are a backup of the cluster, and the hash of its state.
  *
  * Needs root and the git history. Runs agents, cp and tar.
  */
@@ -10,7 +11,7 @@ import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type Node, Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES, type Version } from '../rig/old-release.ts'
-import { addWideEvent, fillAllRoles } from './all-roles.ts'
+import { addWideEvent, deploy, enableApplicationRoles, fillAllRoles } from './all-roles.ts'
 import {
   addStoredNode,
   COMPLETE,
@@ -22,7 +23,8 @@ import {
   type RecordedState,
   SECRET,
   shownLists,
-  typeInside
+  typeInside,
+  WITH_APPLICATION
 } from './stored-node.ts'
 
 /** An idle agent takes a snapshot once a thousand entries have come. */
@@ -101,7 +103,7 @@ async function changeState(node: Node, version: Version): Promise<string | null>
 
 async function saveCluster(node: Node, version: Version): Promise<void> {
   await typeInside(node, `backup save ${HOME}/cluster.hivebak`)
-  const { item } = JSON.parse(await typeInside(node, `backup verify ${HOME}/cluster.hivebak -o json`))
+  const { item } = JSON.parse(await typeInside(node, `backup inspect ${HOME}/cluster.hivebak -o json`))
   const { index, stateHash, chain }: RecordedState = item.meta
   writeFileSync(fileOf(version, 'state'), `${JSON.stringify({ index, stateHash, chain }, null, 2)}\n`)
 }
@@ -109,6 +111,7 @@ async function saveCluster(node: Node, version: Version): Promise<void> {
 async function write(site: Site, version: Version): Promise<Recorded> {
   const node = await addStoredNode(site)
   const isComplete = COMPLETE.includes(version)
+  const hasApplication = WITH_APPLICATION.includes(version)
   const snapshots = (): number =>
     readFileSync(join(node.dataDir, 'agent.log'), 'utf8').split('snapshot taken').length - 1
   let recorded: Recorded
@@ -116,19 +119,21 @@ async function write(site: Site, version: Version): Promise<Recorded> {
   try {
     await fillState(node, version)
     if (isComplete) await fillAllRoles(site, node)
+    else if (hasApplication) {
+      await enableApplicationRoles(node)
+      await deploy(site, node)
+    }
     await append(
       node,
       Array.from({ length: EVENTS_BEFORE_SNAPSHOT }, (_, at) => at + 1)
     )
     await until('a snapshot', () => snapshots() === 1)
     const accessToken = await changeState(node, version)
-    if (isComplete) {
-      await addWideEvent(site, node)
-      await saveCluster(node, version)
-    }
+    if (isComplete) await addWideEvent(site, node)
+    await saveCluster(node, version)
     recorded = { lists: await shownLists(node, version), history: await historyOf(node), accessToken, atMs: Date.now() }
   } finally {
-    await typeInside(node, isComplete ? 'agent stop --processes --guests --wait 3m' : 'agent stop')
+    await typeInside(node, hasApplication ? 'agent stop --processes --guests --wait 3m' : 'agent stop')
   }
   if (snapshots() !== 1) throw new Error('a second snapshot has left no entries that only the log has')
   return recorded
@@ -163,10 +168,8 @@ async function record(version: Version, scratch: string): Promise<void> {
   // The log and the disks reserve their space with zeros.
   execFileSync('cp', ['--archive', '--sparse=always', written, packed])
   checkPaths(packed, [old.root, join(import.meta.dirname, '../..'), written, scratch, homedir()])
-  if (COMPLETE.includes(version)) {
-    pack(fileOf(version, 'repository'), packed, 'repository')
-    pack(fileOf(version, 'clusterBackup'), packed, 'cluster.hivebak')
-  }
+  if (WITH_APPLICATION.includes(version)) pack(fileOf(version, 'repository'), packed, 'repository')
+  pack(fileOf(version, 'clusterBackup'), packed, 'cluster.hivebak')
   pack(fileOf(version, 'dataDirectory'), packed, '.')
 }
 

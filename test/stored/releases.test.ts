@@ -35,7 +35,8 @@ import {
   SECRET,
   shownLists,
   storedFields,
-  typeInside
+  typeInside,
+  WITH_APPLICATION
 } from './stored-node.ts'
 
 const ARCHIVE_BYTES_MAX = 1_000_000
@@ -81,7 +82,7 @@ async function prepare(t: Test, version: Version, ...names: readonly string[]): 
   const node = await addStoredNode(site)
   t.teardown(async () => await typeInside(node, 'agent stop --processes --guests --wait 3m').catch(() => {}))
   extract(site, version, 'dataDirectory', ...names)
-  if (COMPLETE.includes(version)) extract(site, version, 'repository')
+  if (WITH_APPLICATION.includes(version)) extract(site, version, 'repository')
   const recorded: Recorded = JSON.parse(readFileSync(site.path('recorded.json'), 'utf8'))
   // Agents start a minute after the recording. Otherwise its tokens and tasks would have expired by now.
   const offset = Math.round((recorded.atMs - Date.now()) / 1_000) + 60
@@ -97,6 +98,21 @@ async function showsStored(t: Test, node: Node, lines: ReadonlyArray<readonly [s
     )
 }
 
+type Lists = Recorded['lists']
+
+/** Today's roles add a secret, and fields to a volume of 0.1.3. That volume must keep all that it had. */
+function withoutMigrations(t: Test, shown: Lists, stored: Lists): readonly [Lists, Lists] {
+  const volumeIn = (lists: Lists) => lists['resource list']?.find(({ name }) => name === 'volume.notes_data')
+  const { version: _version, ...volume } = volumeIn(stored) ?? {}
+  t.hasStrict(volumeIn(shown), { ...volume, kind: 'vm' }, 'the volume keeps its fields')
+  const migrated: readonly unknown[] = ['volume.notes_data', 'placement.transfer-holders']
+  const rest = (lists: Lists): Lists =>
+    Object.fromEntries(
+      Object.entries(lists).map(([line, rows]) => [line, rows.filter(({ name }) => !migrated.includes(name))])
+    )
+  return [rest(shown), rest(stored)]
+}
+
 async function useBasicData(t: Test, version: Version, { site, node, recorded }: Opened): Promise<void> {
   const { lists, history, accessToken } = recorded
   const read = (name: string): string => readFileSync(site.path(name), 'utf8')
@@ -108,8 +124,9 @@ async function useBasicData(t: Test, version: Version, { site, node, recorded }:
     'the role of the team works'
   )
   await typeInside(node, 'resource remove guest/new --yes')
-  const shown = await shownLists(node, version)
-  t.strictSame(storedFields(shown, version), storedFields(lists, version), 'the state is what the release has shown')
+  const [shown, stored] = [storedFields(await shownLists(node, version), version), storedFields(lists, version)]
+  const [now, before] = version === '0.1.3' ? withoutMigrations(t, shown, stored) : [shown, stored]
+  t.strictSame(now, before, 'the state is what the release has shown')
 
   await t.rejects(typeInside(node, 'resource create server web-2 -d {"ip":"10.0.0.6"}'), /HIVE_KEY_/, 'the key is held')
   await t.rejects(typeInside(node, 'resource create server web-2 -d {}'), /definition\.ip/, 'the schema applies')
@@ -137,13 +154,27 @@ async function useAllRoles(t: Test, { site, node }: Opened): Promise<void> {
     })
   )
   await showsStored(t, node, OF_ALL_ROLES)
-  t.equal(await until('the application', () => readNote(node)), NOTES.newest, 'the volume has its newest data')
   await servesWideEvent(t, node)
   await appendForm(node, { one: 1, two: 2 })
   site.write('late/index.ts', LATE_READER)
   await typeInside(node, `role enable ${HOME}/late --on a`)
   for (const store of ['forms', 'totals', 'late'])
     t.strictSame(await keysInStore(site, store, 3), [1, WIDE_KEYS, 2], `the store ${store} has each event once`)
+}
+
+async function useApplication(t: Test, { site, node }: Opened): Promise<void> {
+  const note = async (): Promise<string> => await until('the application', () => readNote(node))
+  const greeting = (): Promise<string> => typeInside(node, 'app exec notes web -- /bin/busybox env')
+  t.equal(await note(), NOTES.newest, 'the volume has its newest data')
+  await typeInside(node, 'upgrade finish')
+  const file = readFileSync(site.path('notes/compose.yaml'), 'utf8')
+  site.write('notes/compose.yaml', file.replace('    mem_limit:', '    environment: [GREETING=hello]\n    mem_limit:'))
+  await typeInside(node, `apply -f ${HOME}/notes/compose.yaml --yes --wait 5m`)
+  t.match(await greeting(), /^GREETING=hello$/m)
+  t.equal(await note(), NOTES.newest, 'an update keeps the volume')
+  await typeInside(node, 'app rollback notes --yes --wait 5m')
+  t.notMatch(await greeting(), 'GREETING')
+  t.equal(await note(), NOTES.newest, 'and so does a rollback')
 }
 
 async function joinNode(t: Test, version: Version, { node }: Opened): Promise<void> {
@@ -172,27 +203,29 @@ t.test('no archive is larger than 1 MB', async t => {
 })
 
 for (const version of Object.keys(RELEASES) as Version[]) {
-  const isComplete = COMPLETE.includes(version)
-  t.test(`the data directory of ${version} opens`, { skip: isComplete ? skipComplete : skip }, async t => {
+  const hasApplication = WITH_APPLICATION.includes(version)
+  t.test(`the data directory of ${version} opens`, { skip: hasApplication ? skipComplete : skip }, async t => {
     const opened = await prepare(t, version)
     await typeInside(opened.node, 'agent start --wait 3m', { prefix: opened.node.prefix })
     await useBasicData(t, version, opened)
-    if (isComplete) await useAllRoles(t, opened)
+    if (COMPLETE.includes(version)) await useAllRoles(t, opened)
+    if (hasApplication) await useApplication(t, opened)
     await joinNode(t, version, opened)
   })
-}
 
-for (const version of COMPLETE) {
   t.test(`the cluster backup of ${version} is replayed to the recorded state`, { skip }, async t => {
-    const { site, node } = await prepare(t, version, './recorded.json', './recovery.key')
+    const { site, node } = await prepare(t, version, './recorded.json', ...(hasApplication ? ['./recovery.key'] : []))
     extract(site, version, 'clusterBackup')
     const state: RecordedState = JSON.parse(readFileSync(fileOf(version, 'state'), 'utf8'))
-    const line = `backup verify ${HOME}/cluster.hivebak --recovery-key-file ${RECOVERY_KEY} --wait 3m -o json`
+    const key = hasApplication ? ` --recovery-key-file ${RECOVERY_KEY}` : ''
+    const line = `backup verify ${HOME}/cluster.hivebak${key} --wait 3m -o json`
     const { ok, meta, checks } = JSON.parse(await typeInside(node, line)).item
     t.hasStrict({ ok, meta }, { ok: true, meta: { ...state, base: { index: 0 } } }, 'from the first entry on')
     t.equal(checks.find(({ check }: { check: string }) => check.startsWith('state hash')).found, state.stateHash)
   })
+}
 
+for (const version of WITH_APPLICATION) {
   t.test(`the repository of ${version} restores the cluster and its volume`, { skip: skipComplete }, async t => {
     const { node } = await prepare(t, version, './recorded.json', './recovery.key')
     const own = '--name a --listen 127.0.0.1:7400'
@@ -201,6 +234,6 @@ for (const version of COMPLETE) {
     })
     await typeInside(node, 'app restore notes --yes --wait 5m')
     t.equal(await readNote(node), NOTES.saved)
-    await servesWideEvent(t, node)
+    if (COMPLETE.includes(version)) await servesWideEvent(t, node)
   })
 }

@@ -10,10 +10,12 @@ import { type Command, parse } from '../rig/commands.ts'
 import { expectOk, type Node, type RunOptions, run, type Site } from '../rig/index.ts'
 import type { Version } from '../rig/old-release.ts'
 
-/** The recordings of these releases also have what `all-roles.ts` adds, a repository and a cluster backup. */
+/** The recordings of these releases also have all that `all-roles.ts` adds. */
 export const COMPLETE: readonly Version[] = ['0.1.8']
+/** These have an application with its repository. Release 0.1.3 was the first with backups of volumes. */
+export const WITH_APPLICATION: readonly Version[] = ['0.1.3', ...COMPLETE]
 
-/** The files in the folder of a release. Only a complete recording has more than the first. */
+/** The files in the folder of a release. Only a recording with an application has a repository. */
 export const FILES = {
   dataDirectory: 'data-directory.tar.gz',
   repository: 'repository.tar.gz',
