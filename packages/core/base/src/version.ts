@@ -22,3 +22,6 @@ export function isOlder(version: string, release: string): boolean {
     .find(difference => difference !== 0)
   return differing !== undefined && differing < 0
 }
+
+/** The oldest release that can run beside this one, as a node or as a client. Data of any release still opens. */
+export const OLDEST_NEIGHBOUR = '0.1.8'
