@@ -17,7 +17,6 @@ import { reviseVm } from '../../packages/roles/hypervisor/src/placement/guests/r
 import { ClusterCapacity } from '../../packages/roles/hypervisor/src/placement/scheduler/rank.ts'
 import { trackPlacement } from '../../packages/roles/hypervisor/src/placement/view.ts'
 import { NETWORKS_FEATURE } from '../../packages/roles/hypervisor/src/shared/exposure.ts'
-import { RUN_OPTIONS } from '../../packages/roles/hypervisor/src/shared/run-options.ts'
 
 export const OFFERED_MIB = 640
 const OFFER = {
@@ -26,7 +25,7 @@ const OFFER = {
   reservedMiB: 600,
   drivers: ['container', 'hivemind-volume'],
   storages: { local: { freeMiB: 1e6 } },
-  features: ['replicas', 'wireguard', RUN_OPTIONS, NETWORKS_FEATURE]
+  features: ['replicas', 'wireguard', NETWORKS_FEATURE]
 }
 const LATE_MS = 20_000
 /** A program has its size soon. One that starts after a failure fills its caches only when the requests come. */

@@ -12,7 +12,7 @@ import type { RoleReply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, temporaryDirectory, usageError } from '@hivemind/command'
 import { type SendOptions, sendCommand } from '@hivemind/command/roles'
-import { needsWholeArchive } from './compat.ts'
+import { needsWholeArchive } from './stored.ts'
 
 interface LocalImage {
   readonly name: string
@@ -60,7 +60,7 @@ async function uploadImage(context: Context, image: LocalImage, options: SendOpt
   if (sha256 !== '') await checkHash(file, sha256)
   const plain = content === 'archive' ? await decompressed(context, file) : file
   const files = { file: plain, ...(initrd !== '' && { initrd }) }
-  // Laptops often build for another processor by mistake. On a node, release 0.1.1 took every archive.
+  // Laptops often build for another processor by mistake. A node takes every archive.
   const input = { ...rest, content, hasInitrd: initrd !== '', anyPlatform: isOnNode(context) }
   return await sendCommand(context, 'hypervisor', UPLOAD, input, { ...options, files, crossCheck: true })
 }

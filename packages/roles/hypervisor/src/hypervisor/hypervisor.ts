@@ -385,7 +385,6 @@ export class Hypervisor {
       sourceOf: other => this.#sourceOf(other),
       peerOf: vm => this.lookup.peerOf(vm),
       isCurrent: vm => isCurrent(this.#storages.open(vm.storage), this.#catchUp, this.#context.view),
-      isUpgradeFinished: () => this.#context.view.movesFiles,
       secret: async name => await this.#context.secret(name),
       reportDamage: secret => this.#sightings.report(this.#context, secret),
       unknownGuests: () => this.#context.config.unknownGuests,

@@ -25,7 +25,7 @@ import {
   TRANSIENT_MEMORY
 } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
-import { FILE_MOVES } from '../compat.ts'
+import { FILE_MOVES } from '../previous.ts'
 import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND } from '../shared/image.ts'

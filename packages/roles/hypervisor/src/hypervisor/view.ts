@@ -27,7 +27,6 @@ import {
   type StateChanges,
   type StateTracker
 } from '@hivemind/role'
-import { FILE_MOVES, hasNetworkTopics } from '../compat.ts'
 import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
@@ -41,6 +40,7 @@ import {
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
 import { declared, readVm, VM_KIND, type Vm } from '../shared/vm.ts'
+import { hasNetworkTopics } from '../stored.ts'
 
 /** Another node with the role. */
 export interface OtherNode extends Pick<MemberRow, 'observedAddress'> {
@@ -56,7 +56,7 @@ export interface OtherNode extends Pick<MemberRow, 'observedAddress'> {
   readonly images: readonly string[]
   /** Hashes of the tickets with which its standbys ask for their data. */
   readonly tickets: readonly string[]
-  /** Its addresses in networks of guests at which it answers probes. Absent up to release 0.1.3. */
+  /** Its addresses in networks of guests at which it answers probes. */
   readonly answering?: readonly unknown[]
 }
 
@@ -89,8 +89,6 @@ export interface View {
   readonly backupJobs: readonly ResourceRow[]
   /** Whether the cluster considers this node switched off, so that its guests may have other nodes by now. */
   readonly isFenced: boolean
-  /** Whether the log has a manifest with `FILE_MOVES`. */
-  readonly movesFiles: boolean
   /** Whether the log has a manifest with `PRESENT_MEMORY`. */
   readonly countsPresentMemory?: boolean
   /** Whether the log has a manifest with `MEASURED_MEMORY`. */
@@ -128,7 +126,6 @@ class ViewTracker implements StateTracker<View> {
     net: NO_NETWORK_VIEW,
     tracked: new TrackedLog(),
     isFenced: false,
-    movesFiles: false,
     mayReportDamage: false
   }
 
@@ -181,7 +178,6 @@ class ViewTracker implements StateTracker<View> {
       backupJobs: rest.filter(({ kind, parent }) => kind === BACKUP_JOB.name && parent === self.id),
       releaseSnapshots: snapshotsFor(self.id, rest),
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
-      movesFiles: this.#capabilities.includes(FILE_MOVES),
       recordsArchitectures: this.#capabilities.includes(IMAGE_ARCHITECTURES),
       measuresMemory: this.#capabilities.includes(MEASURED_MEMORY),
       countsPresentMemory: this.#capabilities.includes(PRESENT_MEMORY),

@@ -7,10 +7,10 @@
  */
 import { createHash } from 'node:crypto'
 import { type Reservation, reservationsIn } from '@hivemind/contracts'
-import { supportsGuestNetworks } from '../compat.ts'
 import type { Network, NodeAddress } from '../shared/network.ts'
 import { addressOf, numberOf } from '../shared/subnet.ts'
 import { declared, type NetworkCard, type Vm } from '../shared/vm.ts'
+import { supportsGuestNetworks } from '../stored.ts'
 import type { PlacementView } from './view.ts'
 
 /** A network card as the log stores it. An unassigned address is absent, because an empty one would be a unique key. */

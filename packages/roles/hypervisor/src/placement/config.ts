@@ -39,7 +39,7 @@ export const config = z.strictObject({
         .max(600)
         .default(30)
         .describe('How long to wait for the command or the provider before retrying.'),
-      // Release 0.1.2 refuses settings that it does not know. A default would reach the log, so these have none.
+      // The stored manifest of release 0.1.2 refuses these settings. A default would reach the log, so they have none.
       promote: z
         .boolean()
         .optional()

@@ -64,7 +64,7 @@ export const guestFact = z.object({
   problemCode,
   /** For a volume: how full it is. */
   usedPercent: z.int().optional(),
-  /** The real size of a volume, or of a disk that grows. Absent up to release 0.1.2. */
+  /** The real size of a volume, or of a disk that grows. */
   sizeMiB: z.int().min(0).optional(),
   /** For a replica: its shared disk, and whether that is empty enough for more. Only a running replica can tell. */
   sharedDisk: z.object({ id: z.string(), isOpen: z.boolean() }).optional(),
@@ -108,13 +108,13 @@ export const HYPERVISORS = GUEST_TOPICS.hypervisors
 
 export const hypervisorFact = z.object({
   cpus: z.int().min(0),
-  /** Its kind of processor, as images name it. Absent up to release 0.1.3. */
+  /** Its kind of processor, as images name it. */
   architecture: z.string().max(16).optional(),
   /** The memory for guests: that of the node, minus what the node reserves for itself. */
   memoryMiB: z.int().min(0),
-  /** That reserve. Absent up to release 0.1.5. */
+  /** That reserve. */
   reservedMiB: z.int().min(0).optional(),
-  /** Free space by storage, and the floor that growth leaves of it. The floor is absent up to release 0.1.4. */
+  /** Free space by storage, and the floor that growth leaves of it. */
   storages: z.record(
     z.string(),
     z.object({
@@ -133,19 +133,19 @@ export const hypervisorFact = z.object({
   keepRemovedDays: z.number().default(0),
   /** Which ports guests can publish there. */
   ports: nodePorts.optional(),
-  /** Number of guests whose disks it keeps beside those in the log. Absent in release 0.1.1. */
+  /** Number of guests whose disks it keeps beside those in the log. */
   keptDisks: z.int().min(0).optional(),
   /** What it keeps of the files of removed replicas, by the names of their losses. Absent up to release 0.1.8. */
   keptFiles: z.array(z.string()).readonly().optional(),
   /** Whether the node has a replica that should run. A shrinking pool waits until such a replica is replaced. */
   runsReplicas: z.boolean().optional(),
-  /** Whether it has been drained within the last day, and so has had its maintenance. Absent up to release 0.1.5. */
+  /** Whether it has been drained within the last day, and so has had its maintenance. */
   wasDrained: z.boolean().optional(),
-  /** Whether it has the setting `unknownGuests=adopt`. Absent up to release 0.1.2. */
+  /** Whether it has the setting `unknownGuests=adopt`. */
   adopts: z.boolean().optional(),
-  /** The version of the node's runc, and its known container escapes as CVEs. Absent before release 0.1.3. */
+  /** The version of the node's runc, and its known container escapes as CVEs. */
   runc: z.object({ version: z.string().max(64), escapes: z.array(z.string().max(32)).max(16) }).optional(),
-  /** The receipts (`receiptOf`) of the last images that the node has received. Absent up to release 0.1.2. */
+  /** The receipts (`receiptOf`) of the last images that the node has received. */
   receipts: z.array(z.string()).optional(),
   /** SHA-256 of the images that it has. */
   images: z.array(z.string()).default([])

@@ -11,9 +11,6 @@ export const LAYERS_MAX = 200
 /** Limits for the `VOLUME` paths of an image that are stored in the log. */
 export const VOLUME = { count: 16, characters: 255 } as const
 
-/** A hypervisor offers this feature if it can use an image with `layers`. */
-export const LAYERS_FEATURE = 'image-layers'
-
 /** A prefix of a layer's hash, long enough to find the nodes that probably have the layer. */
 export const layerId = (sha256: string): string => sha256.slice(0, 12)
 

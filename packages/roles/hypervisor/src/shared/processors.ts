@@ -48,7 +48,7 @@ export const processorOf = ({
 export const processorFeature = (name: string): string => `processor ${name}`
 export const UEFI_FEATURE = 'uefi'
 
-/** A node with QEMU lists one of these among its features, unless it runs release 0.1.2 or earlier. */
+/** A node with QEMU lists one of these among its features. */
 export const ACCELERATION = { kvm: 'kvm', tcg: 'emulated' } as const
 
 /** How a node runs virtual machines; undefined if it does not say. */

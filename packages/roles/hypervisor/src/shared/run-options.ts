@@ -3,9 +3,6 @@ import { constants } from 'node:os'
 import { programExit, testResult } from '@hivemind/contracts'
 import * as z from 'zod'
 
-/** A hypervisor offers this feature if it knows these fields. */
-export const RUN_OPTIONS = 'run-options'
-
 /** Real-time signals as the C library of GNU counts them, which is what images mean. */
 const SIGRTMIN = 34
 const SIGRTMAX = 64
@@ -86,7 +83,7 @@ export const runFields = {
     .describe('Time allowed for a shutdown before the guest is forcibly stopped.')
 }
 export type RunFields = z.output<z.ZodObject<typeof runFields>>
-export const RUN_FIELDS = Object.keys(runFields) as ReadonlyArray<keyof RunFields>
+const RUN_FIELDS = Object.keys(runFields) as ReadonlyArray<keyof RunFields>
 
 /** The run options that are set for a guest. */
 export const runFieldsOf = (vm: RunFields): RunFields =>

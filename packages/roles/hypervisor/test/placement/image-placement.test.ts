@@ -1,30 +1,12 @@
-/** A guest gets only a node whose release and processor can use its image. */
+/** A guest gets only a node whose processor can use its image. */
 import { imageNameOf, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { ClusterCapacity } from '../../src/placement/scheduler/rank.ts'
 import type { Host } from '../../src/placement/view.ts'
 import { hypervisorFact } from '../../src/shared/facts.ts'
-import { LAYERS_FEATURE, receiptOf } from '../../src/shared/image.ts'
+import { receiptOf } from '../../src/shared/image.ts'
 import { readVm, type Vm } from '../../src/shared/vm.ts'
 import { Cluster, OFFER } from './placement-cluster.ts'
-
-t.test('a hypervisor that knows no layers gets no guest whose image has some', async t => {
-  const cluster = new Cluster()
-  t.teardown(async () => await cluster.role.stop())
-  const sha256 = 'ab'.repeat(32)
-  for (const node of ['a', 'b']) cluster.offers[node] = { drivers: ['container'] }
-  cluster.offers['c'] = { drivers: ['container'], images: [sha256], features: [LAYERS_FEATURE] }
-  cluster.update()
-  await cluster.role.ask('image-add', { name: 'whole', sha256, bytes: 1, format: 'rootfs' })
-  await cluster.role.ask('image-add', { name: 'layered', sha256, bytes: 1, format: 'rootfs', layers: ['ab'] })
-  for (const image of ['whole', 'layered']) {
-    await cluster.run('define', { name: image, driver: 'container', image, hint: 'a' })
-    await cluster.run('start', { names: [image] })
-  }
-  t.same([cluster.vm('whole').parent, cluster.vm('layered').parent], ['a', 'c'])
-  await t.rejects(cluster.run('migrate', { names: ['layered'], to: 'b' }), /cannot use an image with layers/)
-  await t.rejects(cluster.run('define', { name: 'whole', image: 'layered' }), /the release on a cannot use/)
-})
 
 t.test('a container and its volume stay on nodes with the processor of its image, if that is known', async t => {
   const cluster = new Cluster()

@@ -3,14 +3,13 @@ import { APPLICATION_TAG, REPLICAS_FEATURE, replicaStatus, startedReplica, volum
 import t from 'tap'
 import { applicationProblem } from '../../src/placement/checks/applications.ts'
 import { savedFacts } from '../../src/shared/kept.ts'
-import { RUN_OPTIONS } from '../../src/shared/run-options.ts'
 import { Cluster } from './placement-cluster.ts'
 import { replicaOf } from './replica-order.ts'
 
 class Replicas extends Cluster {
   constructor(offer = {}) {
     super()
-    for (const { id } of this.nodes) this.offers[id] = { features: [REPLICAS_FEATURE, RUN_OPTIONS], ...offer }
+    for (const { id } of this.nodes) this.offers[id] = { features: [REPLICAS_FEATURE], ...offer }
     this.update()
   }
 
@@ -87,10 +86,10 @@ t.test('a new service avoids the floor of a disk, and one that serves may use it
 })
 
 t.test('the log says why a replica gets no node, until it has one', async t => {
-  const cluster = new Replicas({ features: [RUN_OPTIONS] })
+  const cluster = new Replicas({ features: [] })
   await cluster.add('web', WEB)
   t.match(cluster.status('web'), { phase: 'placing', problem: /a, b, c: a replica needs a newer release/ })
-  cluster.offers['b'] = { features: [REPLICAS_FEATURE, RUN_OPTIONS] }
+  cluster.offers['b'] = { features: [REPLICAS_FEATURE] }
   await cluster.settle()
   t.has(cluster.vm('web'), { parent: 'b', problem: '' })
 })

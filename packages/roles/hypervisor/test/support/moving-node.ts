@@ -13,9 +13,8 @@ import { restoreVm } from '../../src/shared/vm.ts'
 export const HOST = '127.0.0.1'
 
 interface MoveOptions {
-  /** Whether the sender offers file systems only as a whole, like release 0.1.2. */
-  readonly isOldSender?: boolean
-  readonly isUpgradeFinished?: boolean
+  /** Whether the sender offers file systems only as a whole. */
+  readonly isWhole?: boolean
 }
 
 export class MovingNode {
@@ -59,20 +58,15 @@ export class MovingNode {
     return this.guest({}, guest)
   }
 
-  async move(
-    from: Guest,
-    to: Guest,
-    driver: Driver,
-    { isOldSender = false, isUpgradeFinished = true }: MoveOptions = {}
-  ): Promise<void> {
+  async move(from: Guest, to: Guest, driver: Driver, { isWhole = false }: MoveOptions = {}): Promise<void> {
     await this.transfer.serve(HOST, 0)
     this.offered = {
       directory: from.disks,
       guestDirectory: from.directory,
       isRunning: false,
-      fileSystem: isOldSender ? undefined : driver.fileSystem?.name
+      fileSystem: isWhole ? undefined : driver.fileSystem?.name
     }
-    const node = { transfer: this.transfer, isUpgradeFinished: () => isUpgradeFinished }
+    const node = { transfer: this.transfer }
     await fetchChecked(to, driver, { host: HOST, port: this.transfer.port }, node, to.signal)
   }
 }

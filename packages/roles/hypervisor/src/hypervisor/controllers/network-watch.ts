@@ -70,7 +70,7 @@ export class NetworkWatch {
     this.#sources = sources
   }
 
-  /** The addresses at which this node answers probes. Peers probe no others, and so no node of release 0.1.3. */
+  /** The addresses at which this node answers probes. Peers probe no others. */
   get answering(): readonly string[] {
     return [...this.#echoes].flatMap(([address, { state }]) => (state === 'listening' ? address : []))
   }

@@ -4,10 +4,9 @@ import { availableParallelism, totalmem } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
 import { fitToTopic, goArchitecture, type NodeTunnels } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
-import { replicaFeatures } from '../../compat.ts'
+import { EXPECTED_FEATURES } from '../../previous.ts'
 import { HYPERVISORS, type HypervisorFact, storageProblemKey } from '../../shared/facts.ts'
-import { LAYERS_FEATURE } from '../../shared/image.ts'
-import { RUN_OPTIONS } from '../../shared/run-options.ts'
+import { replicaFeatures } from '../../stored.ts'
 import type { Config } from '../config.ts'
 import type { RuncProgram } from '../drivers/container/runc.ts'
 import type { Drivers } from '../drivers/drivers.ts'
@@ -112,7 +111,7 @@ export class Offer {
       reservedMiB: reserveMiB(config),
       storages,
       drivers: [...drivers.working],
-      features: [LAYERS_FEATURE, RUN_OPTIONS, ...replicas, ...drivers.features, ...networks.features],
+      features: [...EXPECTED_FEATURES, ...replicas, ...drivers.features, ...networks.features],
       problems: {
         ...drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblemKey(name), why]))

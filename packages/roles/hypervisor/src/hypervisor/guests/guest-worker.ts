@@ -9,7 +9,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { isMoving, moveLabelOf, movesTo } from '@hivemind/contracts'
 import { backoffMs } from '@hivemind/system'
 import PQueue from 'p-queue'
-import { isOfLineage } from '../../compat.ts'
 import { missingDisksAdvice } from '../../shared/advice.ts'
 import type { GuestFact } from '../../shared/facts.ts'
 import {
@@ -167,7 +166,7 @@ export class GuestWorker {
       isCurrent,
       mustUnmount: isServiceReplica(vm) && this.#node.volumes.mustUnmount(vm),
       peer:
-        peer?.fact.move === moveLabelOf(vm) && isOfLineage(peer.fact, this.keeper.marks.lineage)
+        peer?.fact.move === moveLabelOf(vm) && [undefined, this.keeper.marks.lineage].includes(peer.fact.lineage)
           ? this.#actions.mover.withoutOldPorts(peer.fact)
           : null,
       refused: this.#actions.mover.refused

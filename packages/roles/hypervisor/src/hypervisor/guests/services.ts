@@ -130,8 +130,6 @@ export interface BaseServices {
   readonly peerOf: (vm: Vm) => MovePeer | null
   /** Whether this node can be sure that no other node has been given the guest's disks. */
   readonly isCurrent: (vm: Vm) => boolean
-  /** Whether no node sends disks as release 0.1.2 did any more. */
-  readonly isUpgradeFinished: () => boolean
   /** @throws unless a guest that names it is on this node */
   readonly secret: (name: string) => Promise<string>
   /** Tell the backup role of damage in the repository that this secret opens. */

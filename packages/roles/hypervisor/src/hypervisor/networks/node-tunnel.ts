@@ -1,7 +1,7 @@
 /** Keeps this node's tunnel connected to the other hypervisors, and knows which of those behind NAT answer. */
 import { haveDifferentRouters, REPORTED_TUNNELS_MAX } from '@hivemind/contracts'
 import { addressesOf, ipFamily } from '@hivemind/role'
-import { hasNetworkTopics } from '../../compat.ts'
+import { hasNetworkTopics } from '../../stored.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
 import type { Links } from './links.ts'
 import { type ConnectedTunnel, underlayOf } from './plan.ts'

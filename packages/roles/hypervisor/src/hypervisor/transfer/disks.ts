@@ -5,23 +5,20 @@
  * archive or a stream of btrfs, into a new file system that the target node makes itself.
  */
 
-import { existsSync } from 'node:fs'
 import { mkdir, readdir, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { syncDirectory, syncFile } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
-import { rebuiltName, uncheckedName } from '../../compat.ts'
 import { MoveRefusedError } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { removeTree } from '../os/files.ts'
 import { syncTree, UnpackError, unpackTree } from '../os/tar.ts'
 import { ownEntries } from '../os/untrusted-paths.ts'
 import type { VolumePlace } from '../volumes/btrfs.ts'
-import { makeFileSystem, mountAt, type NewFileSystem } from '../volumes/file-system.ts'
+import { makeFileSystem, type NewFileSystem } from '../volumes/file-system.ts'
 import { BTRFS } from '../volumes/formats/btrfs.ts'
-import { EXT4, repairFileSystem } from '../volumes/formats/ext4.ts'
+import { EXT4 } from '../volumes/formats/ext4.ts'
 import { formatOf } from '../volumes/formats/recognize.ts'
-import { unmountAt } from '../volumes/mounts.ts'
 import { type FileClient, fetchFile } from './file-client.ts'
 import { type DiskList, type DiskTarget, diskList } from './protocol.ts'
 
@@ -47,16 +44,9 @@ export async function fetchDisks(
       continue
     }
     // This node will mount the file of this name, so it is treated as a file system whatever the other node says.
+    if (fileSystemMiB === undefined) throw new MoveRefusedError(`the other node does not send the files in ${name}`)
     const target = { path, point: fileSystem.point, signal }
-    if (fileSystemMiB !== undefined)
-      await fetchFileSystem(client, from, { sizeMiB: fileSystemMiB, format: isProtected ? BTRFS : EXT4 }, target)
-    else if (fileSystem.mayBeWhole) await fetchWholeFileSystem(client, from, target)
-    else {
-      throw new MoveRefusedError(
-        `the other node sends ${name} in the format of release 0.1.2, which is not supported ` +
-          'after hivemind upgrade finish; upgrade that node'
-      )
-    }
+    await fetchFileSystem(client, from, { sizeMiB: fileSystemMiB, format: isProtected ? BTRFS : EXT4 }, target)
   }
   await removeOthers(
     directory,
@@ -65,12 +55,9 @@ export async function fetchDisks(
   await syncFile(directory)
 }
 
-/**
- * The files of an interrupted copy that can be resumed. A part of a whole file system is useless if the other node has
- * been upgraded since, and sends its files instead.
- */
+/** The files of an interrupted copy that can be resumed. The copy of a file system begins again. */
 const resumableNames = ({ name, fileSystemMiB }: DiskList[number]): readonly string[] =>
-  fileSystemMiB === undefined ? [name, uncheckedName(name)].flatMap(one => [one, `${one}${PARTIAL_SUFFIX}`]) : [name]
+  fileSystemMiB === undefined ? [name, `${name}${PARTIAL_SUFFIX}`] : [name]
 
 async function removeOthers(directory: string, names: readonly string[]): Promise<void> {
   const kept = new Set(names)
@@ -132,7 +119,7 @@ async function fetchFileSystem(
   { sizeMiB, format }: NewFileSystem,
   { path, point, signal }: FileSystemTarget
 ): Promise<void> {
-  const made = rebuiltName(path)
+  const made = `${path}.files`
   const make = async (sizeMiB: number): Promise<void> =>
     await client.retry(
       async () =>
@@ -143,28 +130,5 @@ async function fetchFileSystem(
     )
   await withEnoughRoom(sizeMiB, make)
   await rename(made, path)
-  syncDirectory(dirname(path))
-}
-
-/** Release 0.1.2 sends the file as it is. The kernel sees it only after e2fsck has. */
-async function fetchWholeFileSystem(
-  client: FileClient,
-  source: string,
-  { path, point, signal }: FileSystemTarget
-): Promise<void> {
-  const unchecked = uncheckedName(path)
-  await unmountAt(point)
-  if (!existsSync(unchecked)) await fetchFile(client, source, { path: unchecked })
-  await repairFileSystem(unchecked, signal).catch((error: Error) => {
-    signal.throwIfAborted()
-    throw new MoveRefusedError(`its file system is damaged: ${error.message}`)
-  })
-  await mountAt(unchecked, point)
-  try {
-    ownEntries(point)
-  } finally {
-    await unmountAt(point)
-  }
-  await rename(unchecked, path)
   syncDirectory(dirname(path))
 }

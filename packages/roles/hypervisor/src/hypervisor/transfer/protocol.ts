@@ -60,7 +60,7 @@ export const diskList = z
     z.object({
       name: z.string().min(1).max(255).refine(isEntry, 'expected a file name'),
       isTree: z.boolean(),
-      /** Size of a file system whose files can be fetched as a tree. Release 0.1.2 neither says nor reads it. */
+      /** Size of a file system whose files can be fetched as a tree. */
       fileSystemMiB: z.int().min(0).optional(),
       /** If this is set, the tree is a stream of `btrfs send`. */
       isProtected: z.boolean().optional()
@@ -72,8 +72,8 @@ export type DiskList = z.output<typeof diskList>
 /** Where the disks of a guest arrive. */
 export interface DiskTarget {
   readonly directory: string
-  /** The file that this node would mount, and whether it is taken as release 0.1.2 sends it. */
-  readonly fileSystem?: { readonly name: string; readonly point: string; readonly mayBeWhole: boolean } | undefined
+  /** The file that this node would mount. */
+  readonly fileSystem?: { readonly name: string; readonly point: string } | undefined
 }
 
 const IDENTITY = 'hypervisor'

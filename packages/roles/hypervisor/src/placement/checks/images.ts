@@ -3,7 +3,7 @@ import { usersOfImage } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { readImage } from '../../shared/image.ts'
 import { type Declared, declared, isQemuMachine } from '../../shared/vm.ts'
-import { architectureRefusals, canUseImage } from '../scheduler/feasibility.ts'
+import { architectureRefusals } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
 
 type ImageView = Pick<PlacementView, 'vms' | 'images' | 'hosts'>
@@ -66,8 +66,6 @@ export function guestImageProblem(vm: Declared, { vms, images, hosts }: ImageVie
   const image = images.find(one => one.name === name)
   if (image === undefined) return `there is no image "${name}"; hivemind image list shows all`
   const host = hosts.get(vm.parent)
-  if (host !== undefined && !canUseImage(image, host))
-    return `the image ${name} has layers, which the release on ${host.name} cannot use; upgrade that node first`
   const [refusal] = host === undefined ? [] : architectureRefusals(vm, image, host)
   if (refusal !== undefined) return `${host?.name} cannot run the image ${name}: ${refusal}`
   const isArchive = image.format === 'rootfs'

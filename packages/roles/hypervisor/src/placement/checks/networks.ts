@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { nodesOf } from '@hivemind/contracts'
 import { addressesOf, type ResourceRow } from '@hivemind/role'
-import { supportsGuestNetworks } from '../../compat.ts'
 import { collides, portText, reservedProblem } from '../../shared/exposure.ts'
 import {
   addressProblem,
@@ -20,6 +19,7 @@ import {
 } from '../../shared/network.ts'
 import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
 import { type Declared, declared, type Vm } from '../../shared/vm.ts'
+import { supportsGuestNetworks } from '../../stored.ts'
 import { reservationsOf } from '../addresses.ts'
 import { exposureOf, networkNames, portRefusals } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'

@@ -2,7 +2,6 @@
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isPlaced, permits, whyRefused } from '@hivemind/contracts'
-import { volumeUpgradeProblem } from '../../compat.ts'
 import { type Container, declared, isContainer, isGuest, isVolume, type Replica, type Vm } from '../../shared/vm.ts'
 import { resourceNameOf, SIZE_MIN_MIB, sizeOf } from '../../shared/volume.ts'
 import { containersOf, groupOf, leaderOf } from '../cluster/groups.ts'
@@ -39,11 +38,7 @@ export function volumeProblem(vm: Vm, view: PlacementView): string | null {
   if (!isContainer(vm)) return `only containers have volumes, but ${vm.name} uses the ${vm.driver} driver`
   const twice = volumes.find(({ path }, index) => volumes.findIndex(one => one.path === path) !== index)
   if (twice !== undefined) return `two volumes are mounted at ${twice.path}`
-  return (
-    volumeUpgradeProblem(view.hosts.values()) ??
-    volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ??
-    null
-  )
+  return volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ?? null
 }
 
 /** Why a container cannot mount the volume of this name. A volume that does not exist yet is fine. */

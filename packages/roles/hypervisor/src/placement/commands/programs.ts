@@ -5,7 +5,6 @@
 import { execOptions, execRequestOf } from '@hivemind/contracts'
 import { defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
-import { healthLogField } from '../../compat.ts'
 import { startAdvice } from '../../shared/advice.ts'
 import { hasNode } from '../../shared/vm.ts'
 import { findVm, guestName } from '../cluster/lookup.ts'
@@ -54,13 +53,13 @@ export const programAsks: Asks = {
         .optional()
         .describe('Show the health check output from when the guest was last unhealthy, instead of the logs.')
     }),
-    ({ name, health, ...options }, { view, caller }) => {
+    ({ name, ...options }, { view, caller }) => {
       // A token for one application may read the logs of its replicas, because `apply` shows them after a failure. Its
       // scope is checked first, since the error for an unknown name would reveal other names.
       requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
       const vm = findVm(name, view)
       if (!hasNode(vm)) throw new Error(`${vm.name} is not on a node yet; ${startAdvice(vm)}`)
-      return { on: vm.parent, vm: vm.id, ...options, ...healthLogField(health) }
+      return { on: vm.parent, vm: vm.id, ...options }
     },
     { fromLog: true, scoped: { app: null } }
   ),

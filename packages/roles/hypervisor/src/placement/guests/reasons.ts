@@ -1,6 +1,5 @@
 /** Why a guest or volume is not as it was ordered: a code for decisions, and a text for users. Pure. */
 import { membershipOf } from '@hivemind/contracts'
-import { MOVE_FAILED } from '../../compat.ts'
 import { hasNode, isReplica, isStandby, type Vm } from '../../shared/vm.ts'
 
 export interface Reason {
@@ -17,7 +16,7 @@ export const WAITS_TO_LEAVE: Reason = { code: 'waits-to-leave', text: 'it waits 
 export const otherReason = (text: string): Reason => ({ code: 'other', text })
 
 /** The field `problem` after a move was given up. */
-export const failedMoveText = (why: string): string => `${MOVE_FAILED}: ${why}`
+export const failedMoveText = (why: string): string => `it did not move: ${why}`
 
 /**
  * The state of a resource tells what its field `problem` is about. A replica without a node has the scheduler's

@@ -8,7 +8,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { allowExpiry, commandLineFor, expectPermitted, hasDisks } from '@hivemind/contracts'
 import { incomplete, type ResourceRow } from '@hivemind/role'
-import { supportsKeptDisks } from '../../compat.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { rowsOf } from '../cluster/lookup.ts'
 import { lastFact } from '../cluster/nodes.ts'
@@ -17,10 +16,10 @@ import type { PlacementAskContext, PlacementView } from '../view.ts'
 const POLL_MS = 20
 const WAIT_MS = 10_000
 
-/** Only a reachable node that knows kept disks can save the mark. */
+/** Only a reachable node that has reported can save the mark. */
 function needsMark({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): boolean {
   const host = hosts.get(parent)
-  return host?.reachable === true && supportsKeptDisks(host.offer)
+  return host?.reachable === true && host.offer?.keptDisks !== undefined
 }
 
 /** Whether the node has saved the mark. */
@@ -78,8 +77,8 @@ async function markForExpiry(
 function retentionNote(vm: Vm, { view, dryRun }: PlacementAskContext): string {
   const host = view.hosts.get(vm.parent)
   if (!hasDisks(vm) || host === undefined) return ''
-  const isOld = !supportsKeptDisks(host.offer)
-  const willExpire = isOld || dryRun || isMarkSaved(vm, view)
+  const isSilent = host.offer?.keptDisks === undefined
+  const willExpire = isSilent || dryRun || isMarkSaved(vm, view)
   const time = willExpire ? `for ${host.offer?.keepRemovedDays ?? 0} days` : 'until discarded'
-  return `its disks are kept on ${host.name} ${time}${isOld ? '' : `; to undo: ${commandLineFor('adopt', vm.name)}`}`
+  return `its disks are kept on ${host.name} ${time}${isSilent ? '' : `; to undo: ${commandLineFor('adopt', vm.name)}`}`
 }

@@ -69,7 +69,7 @@ export class DrainPauses {
     }
   }
 
-  /** A voter of release 0.1.5 lists these. They depend on the drained node, so that it sends no notice of them. */
+  /** These problems depend on the drained node, so that they cause no notice. */
   problems(view: PlacementView, now: number): readonly Problem[] {
     this.observe(view, now)
     return [...this.#pauses].map(([title, { vm, node, since }]) =>

@@ -20,13 +20,11 @@ import {
   wasEverPlaced
 } from '@hivemind/contracts'
 import { parseSelector, type Selector, selects } from '@hivemind/role'
-import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
 import { collides, type PublishedPort, portProblem, portText, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
 import { hasFeature, storageProblemKey } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
 import type { Network } from '../../shared/network.ts'
 import { processorFeature, processorOf, UEFI_FEATURE } from '../../shared/processors.ts'
-import { RUN_FIELDS } from '../../shared/run-options.ts'
 import {
   type Declared,
   declared,
@@ -41,6 +39,7 @@ import {
   type Vm
 } from '../../shared/vm.ts'
 import { PROTECTION_FEATURE, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
+import { predatesReplicas, supportsGuestNetworks } from '../../stored.ts'
 import { groupOf, leaderOf, namespaceOf } from '../cluster/groups.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isGlobal } from '../cluster/replicas.ts'
@@ -111,12 +110,9 @@ export function machineRefusals(vm: Declared, host: Pick<Host, 'offer'>): readon
   ]
 }
 
-/** Why the release of a node cannot run a replica, or a guest with these run options. */
-export function runRefusals(vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
-  if (isReplica(vm) && predatesReplicas(offer)) return ['a replica needs a newer release, and: hivemind upgrade finish']
-  const field = RUN_FIELDS.find(name => declared(vm)[name] !== undefined)
-  return field !== undefined && predatesRunOptions(offer) ? [`${field} needs a newer release`] : []
-}
+/** Why a node cannot run a replica yet. */
+export const runRefusals = (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] =>
+  isReplica(vm) && predatesReplicas(offer) ? ['a replica needs a newer release, and: hivemind upgrade finish'] : []
 
 /** Check that a node can make and restore backups, if the guest or volume needs that. */
 export function backupRefusals(vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
@@ -133,9 +129,6 @@ export function architectureRefusals(vm: Declared, image: Image | undefined, { o
     ? []
     : [`its processor is ${offer?.architecture}, and the image is for ${needed}`]
 }
-
-export const canUseImage = (image: Image | undefined, { offer }: Host): boolean =>
-  image?.layers === undefined || !predatesImageLayers(offer)
 
 export const exposureOf = ({ aliases = [], services = [], ports = [] }: Declared) => ({ aliases, services, ports })
 

@@ -25,14 +25,7 @@ import { withRealSize } from '../cluster/nodes.ts'
 import { hostDataOf, isInGroup, isService } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { Connectivity } from './connectivity.ts'
-import {
-  architectureRefusals,
-  canUseImage,
-  groupRefusals,
-  networkRefusals,
-  refusalsOf,
-  withMissingSpace
-} from './feasibility.ts'
+import { architectureRefusals, groupRefusals, networkRefusals, refusalsOf, withMissingSpace } from './feasibility.ts'
 import { withFloor } from './floor.ts'
 import { HostPaths } from './host-paths.ts'
 import { withMaintenance } from './maintenance.ts'
@@ -321,8 +314,6 @@ export class ClusterCapacity {
     const view = { vms: this.#vms, hosts: this.#hosts }
     const refusals = own.length > 0 ? own : groupRefusals(vm, capacity, view, byResources)
     if (refusals.length > 0) return { id, name, score: null, reasons: withMissingSpace(refusals, vm, capacity, view) }
-    if (!canUseImage(this.#images.get(vm.image), host))
-      return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }
     const measured = withMeasuredUse(this.#score(vm as PublishedVm, capacity), vm, memory, capacity)
     const scored = withMaintenance(measured, vm, capacity, this.#hosts)
     const isNew = !this.#serving.has(serviceOf(vm))

@@ -1,7 +1,6 @@
 /** The cap of shared memory, the measured use of replicas, and the steps in which disks grow, as tables. */
 import { memoryOf, NO_MEMORY, sizeWithMarginMiB } from '@hivemind/contracts'
 import t from 'tap'
-import { promisedCapMiB, withStoredPeaks } from '../../../src/compat.ts'
 import { fittingReserveMiB } from '../../../src/hypervisor/controllers/offer.ts'
 import { limitedMiB, sharedCapMiB } from '../../../src/hypervisor/memory/cap.ts'
 import { firstUse, nextUse, reportOf } from '../../../src/hypervisor/memory/meter.ts'
@@ -9,6 +8,7 @@ import { floorMiB } from '../../../src/hypervisor/os/storages.ts'
 import { isDue, nextSizeMiB, withWholeSize } from '../../../src/hypervisor/volumes/growth.ts'
 import type { GuestFact } from '../../../src/shared/facts.ts'
 import { restoreVm, type Vm } from '../../../src/shared/vm.ts'
+import { promisedCapMiB, withStoredPeaks } from '../../../src/stored.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 
 const GIB = 1_024

@@ -12,15 +12,13 @@ import {
 } from '../../../src/hypervisor/drivers/container/health/rules.ts'
 import { UsageHistory, UsageMeter } from '../../../src/hypervisor/guests/usage-meter.ts'
 import { factName } from '../../../src/shared/facts.ts'
-import { RUN_OPTIONS, runFieldsOf, signalNumber } from '../../../src/shared/run-options.ts'
+import { runFieldsOf, signalNumber } from '../../../src/shared/run-options.ts'
 import { Cluster, OFFER } from '../../placement/placement-cluster.ts'
 
-/** Only `c` has this release. */
 function clusterOf(t: Test): Cluster {
   const cluster = new Cluster()
   t.teardown(async () => await cluster.role.stop())
-  const old = { ...OFFER, drivers: ['container'] }
-  Object.assign(cluster.offers, { a: old, b: old, c: { ...old, features: [RUN_OPTIONS] } })
+  for (const node of 'abc') cluster.offers[node] = { ...OFFER, drivers: ['container'] }
   cluster.update()
   return cluster
 }
@@ -57,16 +55,6 @@ t.test('vm show has the fields that the client takes for a definition', async t 
   const cluster = clusterOf(t)
   await cluster.run('define', { name: 'box', firmware: 'uefi', 'data-disk': ['data=1G'] })
   t.match(await cluster.run('show', { name: 'box' }), { firmware: 'uefi', disks: [{}, { name: 'data' }] })
-})
-
-t.test('a hypervisor of 0.1.1 gets no option that it would ignore', async t => {
-  const cluster = clusterOf(t)
-  await cluster.run('define', { name: 'new', driver: 'container', hint: 'a', user: 'www' })
-  await cluster.run('define', { name: 'old', driver: 'container', hint: 'a' })
-  await cluster.run('start', { names: ['new', 'old'] })
-  t.same([cluster.vm('new').parent, cluster.vm('old').parent], ['c', 'a'])
-  await t.rejects(cluster.run('define', { name: 'old', user: 'www' }), /runAs needs a newer release on a/)
-  await t.rejects(cluster.run('migrate', { names: ['new'], to: 'a' }), /newer release/)
 })
 
 t.test('a start is confirmed after the first second; the list shows health and usage', async t => {

@@ -3,7 +3,6 @@ import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import t from 'tap'
 import { DamageSightings } from '../../../src/hypervisor/backups/sightings.ts'
-import { role } from '../../../src/hypervisor/index.ts'
 import { hashFacts, trackView } from '../../../src/hypervisor/view.ts'
 
 /** A fact has at most 8 KiB. */
@@ -20,18 +19,6 @@ t.test('others see all images of a node, however many there are', async t => {
     feeds: { put: [feed], drop: [] }
   })
   t.same(tracker.view({ self: { id: 'A', name: 'a' }, degraded: false }).others[0]?.images, images)
-})
-
-t.test('volumes must arrive as files once the log has the manifest of this release', async t => {
-  const tracker = trackView()
-  const none = { put: [], drop: [] }
-  const movesFiles = (capabilities?: readonly string[]): boolean => {
-    tracker.apply({ members: none, resources: none, feeds: none, capabilities })
-    return tracker.view({ self: { id: 'A', name: 'a' }, degraded: false }).movesFiles
-  }
-  t.notOk(movesFiles(['host.services/1']), 'the manifests of release 0.1.2')
-  t.ok(movesFiles(role.manifest.performs))
-  t.ok(movesFiles(), 'other changes leave it')
 })
 
 t.test('a node that is shut out is in no network and has no ticket for standbys, until it is approved', async t => {

@@ -3,7 +3,6 @@ import { ClusterCapacity } from '../../../src/placement/scheduler/rank.ts'
 import type { Host } from '../../../src/placement/view.ts'
 import { NETWORKS_FEATURE } from '../../../src/shared/exposure.ts'
 import { factName, type GuestFact, guestFact, hypervisorFact } from '../../../src/shared/facts.ts'
-import { RUN_OPTIONS } from '../../../src/shared/run-options.ts'
 import type { Vm } from '../../../src/shared/vm.ts'
 
 export interface Tenant {
@@ -15,7 +14,7 @@ const OFFER = {
   cpus: 64,
   drivers: ['container', 'hivemind-volume'],
   storages: { local: { freeMiB: 1e6 } },
-  features: ['replicas', RUN_OPTIONS, NETWORKS_FEATURE]
+  features: ['replicas', NETWORKS_FEATURE]
 }
 
 /** @throws if the node refuses the guest for anything but memory */

@@ -1,6 +1,6 @@
 /** A volume moves as files, with real file systems: nothing of them is lost, and the next node makes its own ext4. */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -51,7 +51,7 @@ t.test('owners, modes, times, attributes, links, holes and whiteouts arrive in a
   const from = await volumeWith(FILES)
   addAttributes(from)
   const to = node.next(from)
-  writeFileSync(join(to.disks, 'volume.ext4.part'), 'from a sender that has been upgraded since')
+  writeFileSync(join(to.disks, 'volume.ext4.part'), 'left by an earlier copy')
   await node.move(from, to, volume)
   const listing = async (guest: Guest) => await inVolume(guest, root => shell(LISTING, join(root, 'data')))
   t.equal(await listing(to), await listing(from))
@@ -72,25 +72,13 @@ t.test('a volume that has grown and is full arrives, although a new one of its s
   t.equal(await size(to), await size(from))
 })
 
-t.test('a whole file system, as release 0.1.2 sends it, is checked, and refused after the upgrade', async t => {
+t.test('a volume that is offered as a whole file system is refused', async t => {
   const from = await volumeWith('echo row > table')
-  const during = { isOldSender: true, isUpgradeFinished: false }
   const to = node.next(from)
-  await t.rejects(
-    node.move(from, to, volume, { isOldSender: true }),
-    /in the format of release 0.1.2.*upgrade that node/
-  )
-  t.same(readdirSync(to.disks), [])
-  await node.move(from, to, volume, during)
-  t.equal(await inVolume(to, root => readFileSync(join(root, 'data/table'), 'utf8')), 'row\n')
-
-  await inVolume(from, root => symlinkSync(directory, join(root, 'seed')))
-  await t.rejects(node.move(from, node.next(from), volume, during), /seed is a link/)
-  debugfs(from, 'rm seed', 'clri data')
-  debugfs(from, 'clri <2>')
-  const refusal: unknown = await node.move(from, node.next(from), volume, during).catch(error => error)
+  const refusal: unknown = await node.move(from, to, volume, { isWhole: true }).catch(error => error)
   t.type(refusal, MoveRefusedError)
-  t.match(refusal, { message: /its file system is damaged/ })
+  t.match(refusal, { message: /does not send the files in volume.ext4/ })
+  t.same(readdirSync(to.disks), [])
 })
 
 t.test('a node that reads slowly holds a volume only until the move is called off', async t => {

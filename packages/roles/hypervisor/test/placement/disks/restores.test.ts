@@ -6,7 +6,6 @@ import t, { type Test } from 'tap'
 import { restoreSpaceProblems } from '../../../src/placement/replacements/space.ts'
 import { ClusterCapacity } from '../../../src/placement/scheduler/rank.ts'
 import type { Host } from '../../../src/placement/view.ts'
-import { RUN_OPTIONS } from '../../../src/shared/run-options.ts'
 import { PROTECTION_FEATURE } from '../../../src/shared/volume.ts'
 import { Cluster } from '../placement-cluster.ts'
 import { replicaOf } from '../replica-order.ts'
@@ -166,7 +165,7 @@ t.test('an archive takes effect only on a node that can run the replicas of its 
   for await (const { message } of messages as AsyncIterable<{ message: string }>) if (/no node can/.test(message)) break
   for (const [features, phase] of [
     [[], 'filling'],
-    [['replicas', RUN_OPTIONS], 'switching']
+    [['replicas'], 'switching']
   ]) {
     cluster.offers['c'] = { features }
     cluster.update()
@@ -190,7 +189,7 @@ t.test('a restore that fits on no node is refused at once, and its numbers inclu
 })
 
 function offerSpace(cluster: Cluster, freeMiB: Readonly<Record<string, number>>): void {
-  const features = [PROTECTION_FEATURE, 'replicas', RUN_OPTIONS]
+  const features = [PROTECTION_FEATURE, 'replicas']
   for (const [id, mib] of Object.entries(freeMiB))
     cluster.offers[id] = { ...cluster.offers[id], features, storages: { local: { freeMiB: mib } } }
   cluster.update()

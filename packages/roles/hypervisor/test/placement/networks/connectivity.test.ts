@@ -6,14 +6,13 @@ import type { Host } from '../../../src/placement/view.ts'
 import { NETWORKS_FEATURE, WIREGUARD_FEATURE } from '../../../src/shared/exposure.ts'
 import { hypervisorFact } from '../../../src/shared/facts.ts'
 import { type Network, readNetwork } from '../../../src/shared/network.ts'
-import { RUN_OPTIONS } from '../../../src/shared/run-options.ts'
 import { readVm, type Vm } from '../../../src/shared/vm.ts'
 import { OFFER } from '../placement-cluster.ts'
 import { replicaOf } from '../replica-order.ts'
 
 const offer = hypervisorFact.parse({
   ...OFFER,
-  features: [REPLICAS_FEATURE, RUN_OPTIONS, NETWORKS_FEATURE, WIREGUARD_FEATURE]
+  features: [REPLICAS_FEATURE, NETWORKS_FEATURE, WIREGUARD_FEATURE]
 })
 
 const row = (name: string, definition: Readonly<Record<string, unknown>>, parent = '') => ({

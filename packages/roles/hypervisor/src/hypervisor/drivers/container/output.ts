@@ -5,8 +5,8 @@
  */
 import { appendFileSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { migrateOutputFiles } from '../../../compat.ts'
 import { isReplica } from '../../../shared/vm.ts'
+import { migrateOutputFiles } from '../../../stored.ts'
 import type { OutputFiles } from '../../driver.ts'
 import { decodeOutput } from '../../logs/output-files.ts'
 import { addSegment, logDirectoryOf } from '../../logs/segments.ts'

@@ -17,10 +17,10 @@ import {
   lifeOf
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
 import { isVolume, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import { predatesDiskClaims } from '../../../stored.ts'
 import { earliestNow, latestNow } from '../../clock.ts'
 import { watchPath } from '../../os/polled-files.ts'
 import type { GuestPlace } from '../../own-driver.ts'

@@ -290,14 +290,10 @@ export async function fetchChecked(
   place: GuestPlace,
   driver: Driver,
   { host, port }: Pick<MovePeer, 'host' | 'port'>,
-  node: Pick<NodeServices, 'transfer' | 'isUpgradeFinished'>,
+  node: Pick<NodeServices, 'transfer'>,
   signal: AbortSignal
 ): Promise<void> {
-  const fileSystem = driver.fileSystem && {
-    name: driver.fileSystem.name,
-    point: driver.fileSystem.pointOf(place),
-    mayBeWhole: !node.isUpgradeFinished()
-  }
+  const fileSystem = driver.fileSystem && { name: driver.fileSystem.name, point: driver.fileSystem.pointOf(place) }
   try {
     await node.transfer.fetchDisks(place.vm, host, port, { directory: place.disks, fileSystem }, signal)
     driver.checkDisks?.(place)

@@ -6,7 +6,6 @@
 import { statfs } from 'node:fs/promises'
 import { moveOf } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { isStillPreparing } from '../../../compat.ts'
 import type { MoveFact } from '../../../shared/facts.ts'
 import { isReplica, type Vm } from '../../../shared/vm.ts'
 import { MoveRefusedError } from '../../driver.ts'
@@ -51,7 +50,7 @@ export class Preparation {
         peer?.needs !== undefined && this.ready !== move.number && completedTransfer(vm, local, context) === ''
       return isDue ? { ...step, action: refused === move.number ? 'rest' : 'prepare' } : step
     }
-    const isWaiting = peer === null || isStillPreparing(peer) || refused === move.number
+    const isWaiting = peer === null || peer.prepared === false || refused === move.number
     if (step.action !== 'shutdown' || step.state !== 'migrating') return step
     const hasRoutes = isReplica(vm) && vm.replica.runtime !== undefined && (vm.services ?? []).length > 0
     const state = hasRoutes && refused !== move.number ? this.#handOver(move.number, isWaiting, nowMs) : step.state

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf, findProgram, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
-import { closeResolverDirectory } from '../../../compat.ts'
+import { closeResolverDirectory } from '../../../stored.ts'
 import { localDomainOptions, RESOLVER_PORTS, resolverOptions, type Scope, visitingApplication } from './scopes.ts'
 
 /** The files are not in the data directory, which dnsmasq cannot read after it has dropped its rights. */

@@ -99,9 +99,9 @@ const withOwnMount = (file: string, point: string): readonly string[] => [
 ]
 
 /** Check an ext4, which must not be mounted. @throws when its damage needs the decision of a person */
-export async function repairFileSystem(file: string, signal?: AbortSignal): Promise<void> {
+async function repairFileSystem(file: string): Promise<void> {
   // Exit code 1 means that e2fsck has corrected something, such as replaying the journal.
-  await run('e2fsck', ['-f', '-p', file], { signal, detached: true }).catch((error: ProgramError) => {
+  await run('e2fsck', ['-f', '-p', file], { detached: true }).catch((error: ProgramError) => {
     if (error.exitCode !== 1) throw error
   })
 }

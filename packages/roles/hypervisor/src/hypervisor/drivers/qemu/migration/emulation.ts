@@ -4,8 +4,8 @@
  * is a multiple of 64 pages. So emulated guests get two pages more.
  */
 import * as z from 'zod'
-import { needsWholeMiB } from '../../../../compat.ts'
 import { processorOf } from '../../../../shared/processors.ts'
+import { needsWholeMiB } from '../../../../stored.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
 import type { Accelerator } from '../capabilities.ts'
 import { readRun } from '../qemu-process.ts'

@@ -1,4 +1,4 @@
-/** What `hivemind image import` does for release 0.1.1, which stored an archive as one file and not as layers. */
+/** What `hivemind image import` does for the manifest and images of release 0.1.1, which stored archives whole. */
 import type { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { sendCommand } from '@hivemind/command/roles'
