@@ -134,9 +134,9 @@ export interface BackupView {
   readonly lineage: string
   /** Whether hypervisors still have the manifest of a release that knows no backups. */
   readonly awaitsUpgrade: boolean
-  /** Whether the log takes the health of repositories. A holder of release 0.1.3 would ignore a repair. */
+  /** Whether the log takes the health of repositories. It does not under the stored manifest of release 0.1.3. */
   readonly keepsHealth: boolean
-  /** Whether the log takes host names in a record. The schema of release 0.1.4 refuses them. */
+  /** Whether the log takes host names in a record. The stored schema of release 0.1.4 refuses them. */
   readonly keepsHostNames: boolean
   /** Whether a record may have the field `neededMiB`. */
   readonly keepsNeededSpace: boolean

@@ -110,7 +110,7 @@ export class Worker {
   #takeOver({ requestedAt, failing, missing }: Handover): void {
     this.requestedAt = requestedAt
     this.lost = missing
-    // A holder of release 0.1.5 may have pruned meanwhile, and only the next prune would end that failure.
+    // The stored failure may be older than a prune by release 0.1.5, and only the next prune would end that failure.
     const isPruned = Math.abs(this.since - (this.subject.repository?.prunedAt ?? 0)) < DAY_MS
     for (const activity of failing) if (activity !== 'prune' || !isPruned) this.failures.set(activity, INHERITED)
   }
@@ -407,7 +407,7 @@ export class Worker {
       repository
     } = this.subject
     const index = Math.max(last?.changedIndex ?? 0, repository?.changedIndex ?? 0)
-    // While a holder of release 0.1.3 may follow, its snapshots without an index would count as the older ones.
+    // Under the stored manifest of release 0.1.3, snapshots have no index, as those of that release.
     const tags = [writerTag(target), ...(context.view.keepsHealth ? [indexTag(index)] : [])]
     const saved = await store.saveCluster({ write, passwords, tags })
     const parts = [{ type: 'cluster' as const, name: presentFolder(this.subject, this.#recoveryKey), ...saved }]

@@ -7,10 +7,10 @@ import { formatCount, reasonOf, reasonOption, renderTable, showOrWatch } from '@
 import { awaitReady, hasMoved, withRetries } from '@hivemind/command/roles'
 import { BACKUP_ROLE, type BackupEntry, conversionPauses } from '@hivemind/contracts'
 import { warningOf } from '../health/warning-types.ts'
-import { requireFinishedUpgrade } from './compat.ts'
 import { awaitSchedules, fetchCoverage, reportGaps } from './coverage.ts'
 import { keysFileOption, readExactRecoveryKey, readRepository } from './repository.ts'
 import { followBackup, hasBackupRole, listBackups, READY_MS } from './requests.ts'
+import { requireFinishedUpgrade } from './stored.ts'
 
 export const backupEnable = defineCommand({
   name: 'backup enable',
