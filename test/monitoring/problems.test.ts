@@ -168,7 +168,7 @@ const FAULTS: readonly Fault[] = [
       'provider-refuses pool/poor': /401/,
       'budget-exhausted budget/poor': /budget of 1\.00/
     },
-    lists: ['fleet list', 'fleet pool', 'scale status', 'pool list'],
+    lists: ['fleet list', 'scale status', 'pool list'],
     async make() {
       await setToken('revoked')
       await all('pool change px --minimum 1 --maximum 1', 'pool change poor --maximum 1')()

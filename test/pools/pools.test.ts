@@ -62,7 +62,7 @@ t.test('raw JSON and old options still work', async t => {
   t.match(await site.a.run('scale announce px old --at 2090-01-05T08:00Z --minutes 240 --machines 2'), / 240 /)
   t.match(await site.a.run('scale announce px new --at 2090-01-05T08:00Z --for 4h --machines 2'), / 240 /)
   await site.a.run('scale simulate px 10 --freeLow 5')
-  t.match(await items('fleet pool'), { length: 2 })
+  t.match(await items('pool list'), { length: 2 })
 })
 
 t.test('a load that is too long for a URL reaches the simulation', async t => {

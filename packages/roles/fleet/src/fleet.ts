@@ -8,7 +8,6 @@ import { isLeaving } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { BudgetUse } from './budgets/budget-notices.ts'
 import { BudgetWatch, budgetUsesOf, type Notifier } from './budgets/budget-watch.ts'
-import { hasObstacle } from './compat.ts'
 import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
 import { recordLineage, updateMarks } from './machines/machine-records.ts'
@@ -38,6 +37,7 @@ import {
 import { Presence, ReportLog } from './reports/connection-reports.ts'
 import { WaitLog } from './reports/wait-log.ts'
 import { Scaler, scaledMachine } from './scaler.ts'
+import { hasObstacle } from './stored.ts'
 import type { FleetContext, FleetView } from './view.ts'
 
 /** The clock and the outside services of the fleet, which tests replace. */

@@ -19,7 +19,6 @@ import { fleetAsks, fleetCommands } from './commands/fleet.ts'
 import { fleetLosses } from './commands/losses.ts'
 import { poolAsks, poolCommands, refreshAsks, refreshCommands } from './commands/pool.ts'
 import { loadAsks, loadCommands, scaleAsks, scaleCommands } from './commands/scale.ts'
-import { RETIRES_NODES, TEARS_DOWN } from './compat.ts'
 import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
 import { needsConfirmation } from './machines/ownership.ts'
@@ -27,6 +26,7 @@ import { fleetMetrics } from './metrics.ts'
 import { DECISION_EVENT } from './policy/decision-log.ts'
 import { ADMIN_FIELDS, MACHINES, POOLS, poolRowProblem, providerProblem, renameProblem } from './pool.ts'
 import { fleetProblems, fleetUnconfirmed } from './problems.ts'
+import { RETIRES_NODES } from './stored.ts'
 import { LOAD_KIND, SPENDING_KIND, selectView } from './view.ts'
 
 const asksOf = (holder: FleetHolder) => ({
@@ -45,6 +45,9 @@ const commands = {
   ...announceCommands,
   ...refreshCommands
 }
+
+/** With this capability, the log records that all nodes understand a teardown, so that retiring a node includes one. */
+const TEARS_DOWN = 'fleet.teardown/1'
 
 /** The role for a given holder. Tests pass a holder with a simulated clock and providers. */
 export const fleetRole = (holder: FleetHolder) =>

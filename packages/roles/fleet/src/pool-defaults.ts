@@ -3,5 +3,5 @@
 /** The provider `local` has no regions, sizes or images, but the kind requires them. */
 export const LOCAL_ORDER = { region: 'here', size: 'process', image: 'installed' }
 
-/** This is not a default of the schema, because that would also turn the check on for pools of release 0.1.1. */
+/** This is not a default of the schema, because that would also turn the check on for pools stored by 0.1.1. */
 export const NEW_POOL_FIELDS = { portCheck: 'on' } as const

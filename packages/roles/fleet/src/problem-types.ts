@@ -94,7 +94,7 @@ export const problemTypes = {
       of: ({ ready }) => (ready === 0 ? 'critical' : 'warning')
     },
     meaning: 'The pool has fewer machines than its minimum.',
-    advice: 'Read `scale status`.',
+    advice: 'Read `pool list`.',
     cause: ({ pool, ready, minimum, why }: OfPool & { ready: number; minimum: number }) =>
       `pool ${pool} has ${ready} ready machines, below its minimum of ${minimum}: ${why}`,
     remedy: ({ pool }) => [

@@ -5,13 +5,13 @@
 import { isLeaving, type MachineState } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { BudgetUse } from './budgets/budget-notices.ts'
-import { REASON_PREFIXES } from './compat.ts'
 import type { Obstacles } from './policy/change.ts'
 import { isArriving } from './policy/load-policy.ts'
 import { hasHelped, isOverloaded, isUnanswered, overloadLimitOf, type Waits } from './policy/wait-policy.ts'
 import { isPaused, type MachineRow, type PoolRow, weightOf } from './pool.ts'
 import { LATE_MINUTES, type Overload, problem } from './problem-types.ts'
 import type { ExplainedDecision } from './scaler.ts'
+import { REASON_PREFIXES } from './stored.ts'
 import type { FleetView, InvalidPool } from './view.ts'
 
 /** State of a machine, since when, and why. */

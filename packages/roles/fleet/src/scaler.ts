@@ -6,7 +6,6 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { MachineState } from '@hivemind/contracts'
-import { hasObstacle } from './compat.ts'
 import { type Cause, deletionStateOf, enterState } from './machines/machine-records.ts'
 import type { PriceList } from './machines/price-list.ts'
 import { poolMarks, withMarks } from './marks.ts'
@@ -26,6 +25,7 @@ import { billedOf, MACHINES, type MachineRow, POOLS, type PoolRow, type Provider
 import { outsideRoom, type ReportLog } from './reports/connection-reports.ts'
 import type { WaitLog } from './reports/wait-log.ts'
 import { affordable, budgetsOf } from './spending.ts'
+import { hasObstacle } from './stored.ts'
 import type { FleetContext, FleetView } from './view.ts'
 
 export interface ScalerOptions {

@@ -3,7 +3,7 @@
  *
  * No machine leaves the log without an entry in the ledger. So the ledger and the present machines tell the costs of
  * the ledger's month and of all later ones, and nothing needs to happen at midnight. Those months are closed just
- * before the ledger moves on: each becomes a resource such as `spending/2030-01`, which release 0.1.4 ignores.
+ * before the ledger moves on: each becomes a resource such as `spending/2030-01`.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { addMonths, MONTHS_KEPT, monthOf, oldestKeptMonth, pastMonths } from '@hivemind/system'

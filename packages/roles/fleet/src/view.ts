@@ -28,11 +28,11 @@ import {
   type RoleState
 } from '@hivemind/role'
 import { MONTH_PATTERN } from '@hivemind/system'
-import { RETIRES_NODES } from './compat.ts'
 import type { Config } from './config.ts'
 import { readMarks } from './marks.ts'
 import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
 import { type Ledger, ledger } from './spending.ts'
+import { RETIRES_NODES } from './stored.ts'
 
 export type FleetContext = Context<Config, FleetView>
 
@@ -83,7 +83,7 @@ export interface FleetView {
   /** The lineage of the log, and the last one in which the role was allowed to work. */
   readonly lineage: string
   readonly confirmedLineage: string | undefined
-  /** Whether a node may be removed before its machine is deleted. False until an upgrade from 0.1.7 is finished. */
+  /** Whether a node may be removed before its machine is deleted. False under the stored manifest of 0.1.7. */
   readonly retiresNodes: boolean
   /** Costs of machines that are gone. */
   readonly ledger: Ledger

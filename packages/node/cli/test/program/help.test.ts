@@ -121,7 +121,7 @@ t.test('a noun lists its commands in the order of use, whether the client or a r
 
 t.test('a superseded command is not listed, and its help names its successor', async t => {
   t.notMatch((await ran(['fleet'])).out, /^ {2}(pool|simulate) /m)
-  t.match((await ran(['fleet', 'pool', '--help'])).out, 'hivemind pool list')
+  t.match((await ran(['scale', 'status', '--help'])).out, 'hivemind pool list')
 })
 
 t.test('help --json prints all commands as data', async t => {

@@ -28,8 +28,11 @@ import {
 } from '@hivemind/command/configuration'
 import { POOL } from '@hivemind/contracts'
 import * as z from 'zod'
-import { consequencesIn, LEGACY_POOL_FIELDS, type PoolAnswer } from '../compat.ts'
 import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
+import { LEGACY_POOL_FIELDS } from '../stored.ts'
+
+/** Only the answer to `pool-change` has `consequences`. */
+type PoolAnswer = Readonly<Record<'notes' | 'consequences', readonly string[]>>
 
 const ROLE = 'fleet'
 const amount = z.number().min(0).multipleOf(0.01, 'expected an amount with at most two decimals, such as 4.51')
@@ -125,7 +128,7 @@ async function dryRunCommand(
     name,
     ...Object.fromEntries(changed)
   })
-  return present === undefined ? answer.notes : consequencesIn(answer) // The plan has the values already.
+  return present === undefined ? answer.notes : answer.consequences // The plan has the values already.
 }
 
 /** Only an empty, unused pool is pruned: a line that is missing in a file is too little reason to delete machines. */

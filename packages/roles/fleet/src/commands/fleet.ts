@@ -81,11 +81,6 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind fleet list', 'hivemind fleet list --pool web'],
     columns: ['name', 'state', 'connections', 'capacity', 'since', 'reason', 'problem']
   },
-  pool: {
-    about: 'List the pools and their current scaling decisions.',
-    examples: ['hivemind fleet pool'],
-    columns: ['name', 'provider', 'machines', 'limit', 'price', 'change', 'reason', 'problem']
-  },
   orphans: {
     about: "List machines at the providers that have this cluster's label but are not in its log.",
     details: 'They cost money and may have users. The fleet role does not manage them; delete them at the provider.',

@@ -7,7 +7,6 @@
  */
 import { type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { isUnreached, type MachineState } from '@hivemind/contracts'
-import { REASON_PREFIXES } from '../compat.ts'
 import type { Obstacle } from '../marks.ts'
 import {
   attachmentsOf,
@@ -22,6 +21,7 @@ import {
 } from '../pool.ts'
 import type { ReportLog } from '../reports/connection-reports.ts'
 import { serviceProblem } from '../reports/service-load.ts'
+import { REASON_PREFIXES } from '../stored.ts'
 import type { FleetContext, FleetView, NodeRow } from '../view.ts'
 import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
 import { nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'

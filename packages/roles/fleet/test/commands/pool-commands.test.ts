@@ -2,7 +2,6 @@
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { consequencesIn, type PoolAnswer } from '../../src/compat.ts'
 import { FleetHolder } from '../../src/holder.ts'
 import { fleetRole } from '../../src/index.ts'
 import { ProviderDouble } from '../provider-double.ts'
@@ -79,8 +78,8 @@ t.test('a change keeps all other settings, and says what it replaces', async t =
   const announcements = [{ name: 'sale', machines: 3, at: '2091-01-05T08:00Z', zone: 'UTC', minutes: 60 }]
   const cluster = await start(rowOf('pool', 'web', { ...POOL, announcements }), machine('web-1'), machine('web-2'))
   const answer = await cluster.ask('pool-change', { name: 'web', size: 'cx33', maximum: 1, budget: 0, service: '' })
-  const { notes, consequences } = answer as Required<PoolAnswer>
-  t.strictSame([consequences, consequencesIn({ notes })], [notes.slice(4), notes.slice(4)], 'a plan gets no values')
+  const { notes, consequences } = answer as Record<'notes' | 'consequences', string[]>
+  t.strictSame(consequences, notes.slice(4), 'a plan gets no values')
   t.strictSame(notes, [
     '--size was cx23, and is cx33',
     '--maximum was 4, and is 1',

@@ -137,7 +137,7 @@ export const problemTypes = {
       ...(pool === undefined
         ? [step('Add a proxy (', hivemind`node add NODE --role ssh-proxy`, '),')]
         : [
-            step(`See whether the pool ${pool} grows (`, hivemind`scale status`, ').'),
+            step(`See whether the pool ${pool} grows (`, hivemind`pool list`, ').'),
             step('If it is at its maximum, raise the maximum (', hivemind`pool change ${pool} --maximum NUMBER`, '),')
           ]),
       isDraining

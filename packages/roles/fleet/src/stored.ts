@@ -1,15 +1,12 @@
 /**
- * What the role needs only for earlier releases. The schemas of `pool` and `machine` in release 0.1.1 lack the fields
- * for port checks and boot reports.
+ * Reads the pools, machines and manifests that earlier releases have stored. The schemas of `pool` and `machine` in
+ * release 0.1.1 lack the fields for port checks and boot reports.
  */
 import type { Obstacle } from './marks.ts'
 import type { MachineRow, Pool } from './pool.ts'
 
-/** The capability with which the role retires nodes. An agent of 0.1.7 refuses that option of `removeNode`. */
+/** The capability with which the role retires nodes. The manifest of release 0.1.7 lacks it. */
 export const RETIRES_NODES = 'fleet.retire-nodes/1'
-
-/** With this capability, the log records that all nodes understand a teardown, so that retiring a node includes one. */
-export const TEARS_DOWN = 'fleet.teardown/1'
 
 /** Until an upgrade is finished, the log refuses new fields. */
 const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
@@ -36,20 +33,11 @@ export const LEGACY_POOL_FIELDS = { portCheck: 'off' } as const
  */
 export const toleratesClosedPorts = (pool: Pick<Pool, 'portCheck'> | undefined): boolean => pool?.portCheck !== 'on'
 
-/** Holders up to release 0.1.4 know an obstacle only by these prefixes of a machine's `reason`. */
+/** Releases up to 0.1.4 stored an obstacle only as one of these prefixes of a machine's `reason`. */
 export const REASON_PREFIXES = { refused: 'refused: ', boot: 'first boot: ', unreached: 'not reached: ' } as const
 const OBSTACLE_STATES = { refused: 'wanted', boot: 'booting', unreached: 'joined' } as const
 
-/** Such a holder writes no mark for an obstacle, and does not remove ours when the machine advances. */
+/** Release 0.1.4 wrote no mark for an obstacle, and did not remove ours when the machine advanced. */
 export const hasObstacle = (machine: Pick<MachineRow, 'state' | 'reason' | 'obstacle'>, obstacle: Obstacle): boolean =>
   machine.state === OBSTACLE_STATES[obstacle] &&
   (machine.obstacle === obstacle || machine.reason.startsWith(REASON_PREFIXES[obstacle]))
-
-export interface PoolAnswer {
-  readonly notes: readonly string[]
-  readonly consequences?: readonly string[]
-}
-
-/** A holder of 0.1.4 has only the notes, among which those about replaced values begin with an option. */
-export const consequencesIn = ({ notes, consequences }: PoolAnswer): readonly string[] =>
-  consequences ?? notes.filter(note => !note.startsWith('--'))
