@@ -85,7 +85,7 @@ const safeguards = z.strictObject({
 })
 export type Safeguards = z.output<typeof safeguards>
 
-/** What the deployer needs to fill in stored variables. Clients before 0.1.4 do not send it. */
+/** What the deployer needs to fill in stored variables. */
 const templating = z.strictObject({
   /** These replace the environment of their services, and the contents of the secrets that they name. */
   templates: releaseTemplates,
@@ -96,7 +96,7 @@ const templating = z.strictObject({
 })
 export type Templating = z.output<typeof templating>
 
-/** Where the files of a release come from. Clients before 0.1.5 do not send it. */
+/** Where the files of a release come from. */
 const projectIdentity = z.strictObject({
   /** The digest of its folder, and then that of its place in a Git repository if it is in one. */
   places: z.array(z.string().regex(/^[0-9a-f]{12}$/)).max(2),
@@ -220,7 +220,7 @@ export interface Plan {
   readonly announcements?: readonly string[]
   /** The data or protection that the release will not have, although its author may expect it. */
   readonly warnings?: readonly string[]
-  /** The lines of those three lists with their kinds, the heaviest first. Absent if there are none, or before 0.1.6. */
+  /** The lines of those three lists with their kinds, the heaviest first. Absent if there are none. */
   readonly consequences?: readonly Consequence[]
   /** Set in a dry run. Release 0.1.8 lacks it, and carries out an order whatever that loses. */
   readonly refusesLosses?: true

@@ -1,7 +1,7 @@
 /**
  * How the deployer has the tests of a running replica repeated. It tags the replica with the name of a *round*. The
  * replica's node then runs the health check, each balancer sends the tests of the routes, and all of them report their
- * results with that name. Nodes of release 0.1.4 ignore the tag. Pure.
+ * results with that name. Pure.
  */
 import * as z from 'zod'
 

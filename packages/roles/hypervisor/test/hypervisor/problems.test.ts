@@ -88,14 +88,12 @@ t.test('a fact has the code of a failure for as long as it has its text', async 
   t.equal(report.fact?.problemCode, undefined)
 })
 
-t.test('a restore is judged by the code of a report, and by its words only if an older node sends it', async t => {
+t.test('a restore is judged by the code of a report, and not by its words', async t => {
   const rows = replacementRows([{ name: 'volume.data', tags: {}, definition: {} }], 'abcdef0123456789', 1, [])
   for (const [problem, problemCode, expected] of [
     ['half done', 'restoring', 'progress'],
     ['bad pack', 'damaged-backup', 'damage'],
-    ['an error while restoring its backup', 'other', 'obstacle'],
-    ['restoring its backup: 1 GiB in 9 s', undefined, 'progress'],
-    ['its backup is damaged; choose another', undefined, 'damage']
+    ['an error while restoring its backup', 'other', 'obstacle']
   ] as const) {
     const status = restoreStatus(rows, () => ({ problem, problemCode }))
     const found = status && (hasDamagedBackup(status) ? 'damage' : status.obstacle === '' ? 'progress' : 'obstacle')

@@ -48,7 +48,7 @@ export interface LogPlaces {
 export interface LogLine {
   readonly service: string
   readonly replica: string
-  /** The release during which the replica was made. Hypervisors of release 0.1.2 do not tell. */
+  /** The release during which the replica was made. */
   readonly release?: number
   /** In the form of `logTime`. */
   readonly time: string

@@ -133,7 +133,7 @@ export function logRequests(
 /** Requests can fail although every program behind the route works. */
 export const blamesProgram = ({ type }: Pick<Identity, 'type'>): boolean => type !== 'server-errors'
 
-/** The input of the deployer's ask `app-ways-back`, which release 0.1.5 lacks; undefined if none would help. */
+/** The input of the deployer's ask `app-ways-back`; undefined if none would help. */
 export const waysBackRequest = ({ app, service, since, isCause }: Suspect): object | undefined =>
   isCause ? { name: app, service, since } : undefined
 

@@ -25,7 +25,7 @@ const routeReport = z.object({
   baselineMs: count.nullable(),
   /**
    * Requests that waited at an instance until their client left or the route's timeout ended. The other fields count
-   * only answers, as readers of release 0.1.7 expect. Absent for none, and in reports of that release.
+   * only answers. Absent for none.
    */
   abandoned: z.object({ requests: count, medianMs: count }).optional()
 })

@@ -38,9 +38,9 @@ const copy = z.strictObject({
   vm: z.string().max(63),
   path: execOptions.command.element.min(1),
   user: z.strictObject({ uid: id, gid: id }).optional(),
-  /** Keep the numeric owners. Release 0.1.4 declines this and `key`. */
+  /** Keep the numeric owners. */
   archive: z.literal(true).optional(),
-  /** The tar archive has hard links, any names, and remarks about holes and ACLs. Release 0.1.5 declines this. */
+  /** The tar archive has hard links, any names, and remarks about holes and ACLs. */
   exact: z.literal(true).optional(),
   /** That of the run whose container was made for this copy, and ends with it. */
   key: z.string().max(64).optional()
@@ -56,7 +56,7 @@ export const copyRequest = z.discriminatedUnion('direction', [
         .string()
         .max(255)
         .regex(/^(?!\.\.$)[^/\0]+$/, 'expected a file name'),
-      /** Delete what the source lacks. Release 0.1.5 declines this. */
+      /** Delete what the source lacks. */
       deletes: z.literal(true).optional()
     })
     .refine(

@@ -27,7 +27,7 @@ export const MEMORY_MARGIN = { share: 0.25, leastMiB: 16 } as const
 /** What must be free for a program whose use is unknown. */
 const FIRST_USE_MIB = 64
 
-/** What a node reports about a replica without a limit. Absent up to release 0.1.5, and until `upgrade finish`. */
+/** What a node reports about a replica without a limit. Absent under the stored manifest of release 0.1.5. */
 export const memoryReport = z.object({
   /** What it is counted by: its use, or more while it starts. Release 0.1.6 reports the peak of two days here. */
   peakMiB: z.int().min(0).max(67_108_864),

@@ -3,7 +3,7 @@ import * as z from 'zod'
 
 /**
  * `restoring` is progress, and no failure. A running machine still has the data of a `deleted-disk`, which becomes a
- * `missing-disk` when it stops. Absent without a problem, and up to release 0.1.4.
+ * `missing-disk` when it stops. Absent without a problem.
  */
 export const problemCode = z
   .enum([

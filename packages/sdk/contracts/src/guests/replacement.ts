@@ -9,7 +9,6 @@
  * renamed last: one write decides whether a whole set takes effect or none of it does.
  */
 
-import { codeOfOlderReport } from '../compat.ts'
 import {
   type Discards,
   type Membership,
@@ -171,8 +170,7 @@ export interface RestoreStatus {
 }
 
 /** Damage does not go away, so it is useless to wait for such a restore. */
-export const hasDamagedBackup = ({ obstacle, obstacleCode }: RestoreStatus): boolean =>
-  (obstacleCode ?? codeOfOlderReport(obstacle)) === 'damaged-backup'
+export const hasDamagedBackup = ({ obstacleCode }: RestoreStatus): boolean => obstacleCode === 'damaged-backup'
 
 /**
  * Detects an obstacle that will not go away by itself. A node keeps retrying, so its failure comes and goes, and the
@@ -208,7 +206,7 @@ export function restoreStatus<Row extends GuestRow>(
     return last && { id: last.set, phase: 'done', progress: '', obstacle: '' }
   }
   const reports = set.members.flatMap(({ row, membership }) => {
-    const { problem = '', problemCode = codeOfOlderReport(problem) } = reportOf(row) ?? {}
+    const { problem = '', problemCode = 'other' } = reportOf(row) ?? {}
     return problem === '' ? [] : { text: `${membership.name}: ${problem}`, code: problemCode }
   })
   const awaited = String(set.head?.row.definition['problem'] || '')

@@ -26,7 +26,7 @@ export const LISTENERS_MAX = 16
 export const replicaListeners = z.array(z.object({ host: z.string().max(45), port: z.int() })).max(LISTENERS_MAX)
 
 export const NODE_ROUTES_MAX = 256
-/** The IPv4 networks that a hypervisor has routes to, such as `10.8.0.0/16`. Absent up to release 0.1.4. */
+/** The IPv4 networks that a hypervisor has routes to, such as `10.8.0.0/16`. */
 export const nodeRoutes = z.array(z.cidrv4()).max(NODE_ROUTES_MAX).optional().catch(undefined)
 
 const offer = z.object({

@@ -36,7 +36,7 @@ export const restoreOptions = {
   cancel: z.boolean().default(false).describe('Cancel a restore that has not taken effect yet.')
 }
 
-/** @throws for options that contradict each other, and while a node of release 0.1.2 may be in the cluster */
+/** @throws for options that contradict each other, and while the hypervisor's stored manifest lacks them */
 export function checkRestore(
   { undo = false, cancel = false, ...others }: Readonly<Record<string, unknown>>,
   capabilities: readonly string[] = []

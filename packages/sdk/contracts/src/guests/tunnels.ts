@@ -7,7 +7,7 @@ const peers = z.array(z.string().max(128)).max(REPORTED_TUNNELS_MAX)
 
 /**
  * What a hypervisor's probes say about tunnels with an end behind NAT, by the ids of its peers. `working` lists only
- * those that need a proof. Absent without such tunnels, and up to release 0.1.4.
+ * those that need a proof. Absent without such tunnels.
  */
 export const nodeTunnels = z.object({ working: peers, failing: peers }).optional().catch(undefined)
 export type NodeTunnels = z.output<typeof nodeTunnels>

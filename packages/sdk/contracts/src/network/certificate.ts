@@ -42,7 +42,7 @@ export const CERTIFICATE = defineKind('certificate', {
   nextAt: textField(32, 'When the next order may begin; empty for now.'),
   failures: z.int().min(0).max(1_000_000).describe('Failed orders in a row.').default(0),
   problem: textField(512, 'Why the last order failed.'),
-  // Fields since 0.1.2 have no default. The log would add it to every certificate, which 0.1.1 then could not read.
+  // The fields below have no default. The log would add it to every certificate, also to those stored by 0.1.1.
   challenges: z
     .strictObject({ until: z.string().max(32), records: z.array(challengeRecord).max(CERTIFICATE_NAMES_MAX) })
     .optional()

@@ -32,8 +32,8 @@ const challengeReport = z.object({
 export type ChallengeReport = z.output<typeof challengeReport>
 
 /**
- * Each name server publishes its address. Since release 0.1.2 it also publishes its forward zones, and whether it
- * serves the `challenges` of each certificate, by the certificate's ID.
+ * Each name server publishes its address, its forward zones, and whether it serves the `challenges` of each
+ * certificate, by the certificate's ID.
  */
 export const NAME_SERVERS = defineTopic(
   'dns',

@@ -10,7 +10,7 @@ import * as z from 'zod'
 import { type GuestRow, replacedIn } from '../guests/replacement.ts'
 import type { Replaced } from '../life-cycle/record.ts'
 
-/** What a node says of a kept disk that nothing uses. Release 0.1.5 tells no size, and would delete nothing. */
+/** What a node says of a kept disk that nothing uses. */
 const idleDisk = z.object({
   id: z.string().regex(/^\w{1,128}$/),
   name: z.string(),

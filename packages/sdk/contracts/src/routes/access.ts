@@ -1,7 +1,6 @@
 /** The *access rules* of a route: its password, its networks, and the directives that admit or deny clients. Pure. */
 import { containsRange, hostBitsFlaw, parseRange } from '../address-range.ts'
 import { PRIVATE_NETWORKS } from './claim.ts'
-import { UNTAGGED_ALLOW_OWNER } from './compat.ts'
 import { DIRECTIVES_MAX } from './route.ts'
 
 /** A capability of the deployer: it records access rules, moves routes, and knows `auth`, `redirect` and `compress`. */
@@ -19,9 +18,12 @@ export type AllowOwner = 'file' | 'route'
 
 export const isPrivateList = (allow: unknown): boolean => textsOf(allow).join() === PRIVATE_NETWORKS.join()
 
-/** Whether a list stands for `public: false`. A direct write can replace the list, and leave the tag as it was. */
+/**
+ * Whether a list stands for `public: false`. A direct write can replace the list, and leave the tag as it was. Routes
+ * that release 0.1.5 has stored have no tag, and their private networks count as those of a file.
+ */
 export const isDeclaredPrivate = (allow: unknown, tags: Readonly<Record<string, string>>): boolean =>
-  (tags[ALLOW_OWNER_TAG] ?? UNTAGGED_ALLOW_OWNER) === 'file' && isPrivateList(allow)
+  (tags[ALLOW_OWNER_TAG] ?? 'file') === 'file' && isPrivateList(allow)
 
 /** The addresses of a list that are private. */
 export function privatePartOf(allow: readonly string[]): string[] {

@@ -96,7 +96,7 @@ export const routeSettings = {
         'name; "unchecked" for any certificate, "" for no TLS.'
     )
     .default(''),
-  // Fields since 0.1.2 have no default. The log would add it to every route, which 0.1.1 then would not serve.
+  // The fields below have no default. The log would add it to every route, also to those stored by 0.1.1.
   protocol: z.enum(['http', 'grpc']).optional().describe('Protocol of the instances; by default http.'),
   allow: z
     .array(z.string().max(64))
@@ -213,7 +213,7 @@ export const ROUTE = defineKind('route', {
 export type RouteDefinition = DefinitionOf<typeof ROUTE>
 
 /**
- * Each balancer publishes how many routes it serves, since 0.1.2 which format of them it reads and which ports TCP
+ * Each balancer publishes how many routes it serves, which format of them it reads and which ports TCP
  * routes may have, and the log index of the last certificate change that it has.
  */
 export const ROUTES = defineTopic(

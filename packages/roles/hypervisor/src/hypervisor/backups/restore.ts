@@ -2,14 +2,7 @@
  * Installs a volume or machine from the backup that its field `restored` names. An interrupted restore begins again.
  */
 import { join } from 'node:path'
-import {
-  DAMAGED_BACKUP,
-  hasDisks,
-  isFirstInstallation,
-  RESTORE_PROGRESS,
-  type RestoredFrom,
-  type UnreadableFact
-} from '@hivemind/contracts'
+import { hasDisks, isFirstInstallation, type RestoredFrom, type UnreadableFact } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { isDamaged } from '@hivemind/system/restic'
 import { isQemuMachine, isVolume, type Vm } from '../../shared/vm.ts'
@@ -43,7 +36,7 @@ interface Cluster {
 function damageError(vm: Vm, isSalvage: boolean): Error {
   const where = isSalvage ? ' in a part that all files need, such as its index' : ''
   const orElse = isVolume(vm) && !isSalvage ? ', or add --salvage to restore all that is still readable' : ''
-  return new CodedError('damaged-backup', `${DAMAGED_BACKUP}${where}; choose another backup with --at${orElse}`)
+  return new CodedError('damaged-backup', `its backup is damaged${where}; choose another backup with --at${orElse}`)
 }
 
 /** @returns for a salvage, what it has left out */
@@ -83,7 +76,7 @@ export async function restoreGuest(
     const bytes = downloaded + written - writtenBefore
     if (bytes !== last.bytes) last = { bytes, atMs: performance.now() }
     const seconds = Math.round((performance.now() - begunMs) / 1_000)
-    if (bytes >= SHOWN_BYTES_MIN) say(`${RESTORE_PROGRESS}: ${formatSize(bytes)} in ${seconds} s`)
+    if (bytes >= SHOWN_BYTES_MIN) say(`restoring its backup: ${formatSize(bytes)} in ${seconds} s`)
     if (performance.now() - last.atMs > STALL_MINUTES * 60_000)
       throw new Error(`no backup data has been received for ${STALL_MINUTES} minutes`)
   }

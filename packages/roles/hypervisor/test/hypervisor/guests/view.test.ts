@@ -3,6 +3,7 @@ import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import t from 'tap'
 import { DamageSightings } from '../../../src/hypervisor/backups/sightings.ts'
+import { role } from '../../../src/hypervisor/index.ts'
 import { hashFacts, trackView } from '../../../src/hypervisor/view.ts'
 
 /** A fact has at most 8 KiB. */

@@ -1,7 +1,6 @@
-/** What older releases cannot run, and how to read their reports, for clusters whose upgrade is not finished. Pure. */
+/** What the revisions and manifests that earlier releases have stored lack. Pure. */
 import type { ServiceDraft } from './applications/application.ts'
 import type { RuntimeOptions } from './applications/runtime-options.ts'
-import type { ProblemCode } from './guests/problem-code.ts'
 
 /** The options of a service's volumes, networks and routes that release 0.1.2 does not know. */
 export const newResourceOptions = ({
@@ -41,13 +40,6 @@ export function withoutAppArmor<Spec extends Pick<ServiceDraft, 'appArmor' | 'ru
   delete copy.runtime?.noAppArmor
   return copy
 }
-
-/** Release 0.1.4 has no codes for the reports of a restore. It sends these words, and looks for them in ours. */
-export const RESTORE_PROGRESS = 'restoring its backup'
-export const DAMAGED_BACKUP = 'its backup is damaged'
-
-export const codeOfOlderReport = (text: string): ProblemCode =>
-  text.includes(RESTORE_PROGRESS) ? 'restoring' : text.includes(DAMAGED_BACKUP) ? 'damaged-backup' : 'other'
 
 /** The capability of hypervisors that read a program whose arguments have any length. */
 export const LONG_ARGUMENTS = 'hypervisor.long-arguments/1'
