@@ -25,3 +25,8 @@ export function isOlder(version: string, release: string): boolean {
 
 /** The oldest release that can run beside this one, as a node or as a client. Data of any release still opens. */
 export const OLDEST_NEIGHBOUR = '0.1.8'
+
+/** What the owner of an older node can do. Every refusal of such a node ends with this text. */
+export const WAYS_TO_UPGRADE =
+  `upgrade to ${OLDEST_NEIGHBOUR} first, followed by hivemind pool refresh and hivemind upgrade finish; or, in a ` +
+  'cluster without pools, stop all nodes and upgrade them at once'

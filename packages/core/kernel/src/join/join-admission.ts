@@ -10,8 +10,11 @@ import {
   type ErrorDetails,
   fingerprintText,
   index,
+  isOlder,
   type NodeId,
+  OLDEST_NEIGHBOUR,
   ticks,
+  WAYS_TO_UPGRADE,
   wallMs
 } from '@hivemind/base'
 import {
@@ -157,6 +160,11 @@ export function immediateError(
   if (cluster !== '' && cluster !== control.cluster?.id) return wrongClusterError(kernel, cluster)
   if (!areCompatible(claim.version, kernel.version))
     return errorOf('HIVE_JOIN_VERSION', `the joining node runs ${claim.version}, ${kernel.name} runs ${kernel.version}`)
+  // Simulated clusters carry the numbers of earlier releases, to produce the logs of those releases.
+  if (isOlder(claim.version, OLDEST_NEIGHBOUR) && !isOlder(kernel.version, OLDEST_NEIGHBOUR)) {
+    const found = `the joining node runs ${claim.version}, expected ${OLDEST_NEIGHBOUR} or later`
+    return errorOf('HIVE_JOIN_VERSION', `${found}: ${WAYS_TO_UPGRADE}`)
+  }
   if (isTooOld(control, claim.version)) {
     const why = `the joining node runs ${claim.version}, and the cluster already uses what newer releases added`
     return errorOf('HIVE_JOIN_VERSION', why)
