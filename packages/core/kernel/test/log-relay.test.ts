@@ -66,18 +66,9 @@ t.test('relays that claim to be old do not switch the check off', async t => {
   t.equal(cluster.at('m').kernel.control.members.get(nodeId('r'))?.version, '0.1.1')
   const m = cutOff(cluster, 'm')
   t.same(signersOf(m), VOTERS)
+  const from = m.kernel.pull?.from
   cluster.endPull(m, 'HIVE_PULL_FORGED')
-  t.same(forgingRelays(m.kernel), [], 'one that knows no signatures is not accused')
-})
-
-t.test('the check begins with the entry that upgrades the last voter', async t => {
-  const cluster = newCluster('0.1.1')
-  for (const id of ['m', 'r', 's', 'b', 'c']) install(cluster, id, '0.1.2')
-  const m = cutOff(cluster, 'm')
-  t.equal(signersOf(m), null)
-  install(cluster, 'a', '0.1.2')
-  run(cluster, 400)
-  t.same(signersOf(m), VOTERS)
+  t.same(forgingRelays(m.kernel), [from])
 })
 
 t.test('a voter that loses its vote becomes a relay, and signs no more', async t => {
@@ -189,16 +180,6 @@ t.test('a joining node believes the voters of its approval, not those of the his
   t.same(n.kernel.control.voters, VOTERS)
   cutOff(cluster, 'n', ['a', 'b'])
   t.same([n.kernel.pull?.from, signersOf(n)], ['c', ['a', 'b']])
-})
-
-t.test('a node joins through a plain member while a voter cannot sign', async t => {
-  const cluster = newCluster('0.1.1')
-  for (const id of [...VOTERS, 'm', 's']) cluster.setLink(['n', id], false)
-  const n = cluster.newcomer(nodeId('n'), planOf('n', { via: 'r', version: '0.1.2' }))
-  run(cluster, 40)
-  const request = [...cluster.at('a').kernel.control.requests.values()].at(-1)?.id
-  write(cluster, 'join-approved', { request, by: 'operator' })
-  t.equal(signersFor(n.kernel, nodeId('r')), null)
 })
 
 t.test('a node that reaches no voter joins through a relay, and is told why it cannot write', async t => {

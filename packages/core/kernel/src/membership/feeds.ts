@@ -4,7 +4,7 @@
  * Pure. Voters and learners are the replicas of host facts. The replicas of a topic are they, and the holders of roles
  * that watch it.
  */
-import { fingerprint, isOlder, LIMITS, type NodeId, prng } from '@hivemind/base'
+import { fingerprint, LIMITS, type NodeId, prng } from '@hivemind/base'
 import { fenceOf, type Role } from '@hivemind/control'
 import { type Feed, type Input as FeedInput, type FeedMessage, type Publication, start, step } from '@hivemind/feed'
 import { membersOf } from '@hivemind/raft'
@@ -107,9 +107,6 @@ interface TopicNodes {
   readonly bytesMax: number
 }
 
-/** The first release whose voters keep the topics of roles. */
-const KEEPING_RELEASE = '0.1.1'
-
 /**
  * All topics of enabled roles. Topics of disabled ones have no publishers and replicas any more. Voters are replicas as
  * well, so that facts survive the only node that watches them.
@@ -117,9 +114,7 @@ const KEEPING_RELEASE = '0.1.1'
 function topicNodes({ control, topics }: Kernel): ReadonlyMap<string, TopicNodes> {
   const roles = [...control.roles.values()]
   const named = new Set(roles.flatMap(({ watches, publishes }) => [...(watches.feeds ?? []), ...(publishes ?? [])]))
-  const voters = membersOf(appliedConfiguration(control)).filter(
-    id => !isOlder(control.members.get(id)?.version ?? '', KEEPING_RELEASE)
-  )
+  const voters = membersOf(appliedConfiguration(control))
   const holdersOf = (matches: (role: Role) => boolean): ReadonlySet<NodeId> => {
     const matching = roles.filter(matches)
     return new Set(

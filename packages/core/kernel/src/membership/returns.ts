@@ -2,21 +2,18 @@
  * Remembers with which start of its agent a member has returned. The log and the feeds travel separately, so the entry
  * can arrive before the member's new facts, and the old ones must not pass for current meanwhile. Pure.
  */
-import { isOlder, type NodeId, ticks } from '@hivemind/base'
+import { type NodeId, ticks } from '@hivemind/base'
 import type { Envelope, EnvelopeOf } from '@hivemind/control'
 import { REFUTATIONS_MAX } from '@hivemind/swim'
 import type { Kernel } from '../state.ts'
 
-/** A node of an earlier release whose address changes keeps its current facts under the old number. */
-const RENUMBERING_RELEASE = '0.1.7'
 /** A return is remembered for 30 s, which are six rounds of anti-entropy. */
 const AWAITED_TICKS = 1_500
 
-export function recordReturn({ observing: { returns }, control, tick }: Kernel, envelope: Envelope | null): void {
+export function recordReturn({ observing: { returns }, tick }: Kernel, envelope: Envelope | null): void {
   if (envelope?.type !== 'member-returned') return
   for (const [id, { until }] of returns) if (until <= tick) returns.delete(id)
   const { member, incarnation } = (envelope as EnvelopeOf<'member-returned'>).body
-  if (isOlder(control.members.get(member)?.version ?? '', RENUMBERING_RELEASE)) return
   returns.set(member, { boot: Math.floor(incarnation / REFUTATIONS_MAX), until: ticks(tick + AWAITED_TICKS) })
 }
 

@@ -10,10 +10,9 @@
  * A node that joins without a token believes its peer about who votes. One that joins again by itself asks the voters
  * first, and believes a single other member if none of them answers.
  */
-import { type ErrorDetails, isOlder, LIMITS, type NodeId, ticks } from '@hivemind/base'
+import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import { limitsMembers } from '@hivemind/control'
 import { leaderOf } from '@hivemind/raft'
-import { appliedVoters } from '../consensus/applied-configuration.ts'
 import { type Effects, note } from '../effect.ts'
 import { countRefusedFrame, isBeforeApproval } from '../membership/peer-authorization.ts'
 import { isRaftPeer, queryPeer, queryVoters, raftPeers } from '../membership/raft-peers.ts'
@@ -21,8 +20,6 @@ import type { RelayedPull } from '../message.ts'
 import type { ActivePull, Kernel } from '../state.ts'
 import { upstreamOf } from './upstream-selection.ts'
 
-/** The first release that signs and relays. */
-const SIGNING_RELEASE = '0.1.2'
 /** Ends requests that go round in a circle. */
 const HOPS_MAX = 8
 /** Without a quorum no relay has anything to offer, and all members try all of theirs: each once in 5 s. */
@@ -32,27 +29,20 @@ const FORGER_BACKOFF_TICKS = 3_000
 /** Such a relay is reported for ten minutes. */
 const FORGER_REPORT_TICKS = 30_000
 
-const isOldRelease = ({ control }: Kernel, id: NodeId): boolean =>
-  isOlder(control.members.get(id)?.version ?? SIGNING_RELEASE, SIGNING_RELEASE)
-
 /** A joining node before its approval: the voters and settings of its state are those of long ago. */
 const isReplaying = (kernel: Kernel): boolean => kernel.phase === 'joining' && isBeforeApproval(kernel)
 
-/** Whether the log of a relay needs a signature: all voters can sign, and members may not write everything anyway. */
-export const needsSignatures = (kernel: Kernel): boolean =>
-  limitsMembers(kernel.control) && !appliedVoters(kernel.control).some(voter => isOldRelease(kernel, voter))
+/** Whether the log of a relay needs a signature, which it does unless members may write everything anyway. */
+export const needsSignatures = ({ control }: Kernel): boolean => limitsMembers(control)
 
-/**
- * An approval says so by naming its signer twice. A new field would not do: members of 0.1.1 drop it when they pass
- * the approval on or verify it, which breaks the signature.
- */
+/** An approval says so by naming its signer twice. Its form is signed, so it cannot change in a mixed cluster. */
 const approvalNeedsSignatures = ({ joining }: Kernel): boolean =>
   (joining?.digest?.peers.filter(({ id }) => id === joining.signer).length ?? 0) > 1
 
 const approvingVoters = ({ phase, joining }: Kernel): readonly NodeId[] =>
   phase === 'joining' ? (joining?.digest?.voters ?? []) : []
 
-/** Whether a node's own log counts. While a voter cannot sign, that of every member does. */
+/** Whether a node's own log counts. Where no signatures are needed, that of every member does. */
 const isLogBelieved = (kernel: Kernel, id: NodeId): boolean =>
   approvingVoters(kernel).includes(id) ||
   (isReplaying(kernel) ? !approvalNeedsSignatures(kernel) : isRaftPeer(kernel, id) || !needsSignatures(kernel))
@@ -82,7 +72,7 @@ export function nextHop(
   const { self, open, mode, raft, pull } = kernel
   if (signers.includes(self)) return self
   if (hops >= HOPS_MAX) return null
-  const isUsable = (id: NodeId): boolean => id !== asker && open.has(id) && !isOldRelease(kernel, id)
+  const isUsable = (id: NodeId): boolean => id !== asker && open.has(id)
   const source = mode === 'raft' ? leaderOf(raft) : pull?.answered === true ? pull.from : null
   const own = source !== null && isUsable(source) ? source : null
   // This node's own source is known to work; another signer may be cut off from the leader.
@@ -99,8 +89,8 @@ export function leaveRelay(kernel: Kernel, from: NodeId, error: ErrorDetails | n
     return
   }
   backoffUntil.set(from, ticks(tick + FORGER_BACKOFF_TICKS))
-  // An old release knows no signatures, and sends its own log. A joining node may not know the release yet.
-  if (isOldRelease(kernel, from) || !kernel.control.members.has(from)) return
+  // A joining node may not know the relay yet.
+  if (!kernel.control.members.has(from)) return
   kernel.forgedAt.set(from, tick)
   countRefusedFrame(kernel, 'forged-log')
   const name = kernel.control.members.get(from)?.name
