@@ -3,7 +3,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { LIMITS } from '@hivemind/base'
 import { type Control, start, unseenKeyClaim } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
-import { clusterFindings, linkFindings } from '../../packages/node/agent/src/monitoring/cluster-findings.ts'
+import {
+  clusterFindings,
+  linkFindings,
+  releaseFindings
+} from '../../packages/node/agent/src/monitoring/cluster-findings.ts'
 import { copyFindings, rollbackFindings } from '../../packages/node/agent/src/monitoring/copy-findings.ts'
 import { evidenceFindings } from '../../packages/node/agent/src/monitoring/evidence/evidence-findings.ts'
 import {
@@ -121,6 +125,11 @@ export const AGENT = casesOf('agent', [
     make: ['resource create hivemind-teardown d-9 -d {"name":"d","roles":["pages"]}'],
     options: { 'resource remove': '--yes' },
     ends: true
+  },
+  {
+    raises: ['node-too-old'],
+    options: dryRun('node remove'),
+    compute: () => releaseFindings(controlWith({ members: mapOf({ c: { id: 'c', name: 'c', version: '0.1.7' } }) }))
   },
   { raises: ['open-files'], compute: () => openFileFindings('a', 3, 'Max open files 64') },
   {

@@ -1,5 +1,5 @@
 /** What is wrong in the cluster: nodes that are down, broken links, work that nobody does, stopped updates. Pure. */
-import { LIMITS, type NodeId } from '@hivemind/base'
+import { isOlder, LIMITS, type NodeId, OLDEST_NEIGHBOUR } from '@hivemind/base'
 import { OUTAGES, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
   awaitedRoles,
@@ -157,6 +157,13 @@ export function linkFindings(control: Control, links: readonly BrokenLink[]): re
     return finding('link-broken', `node/${voter}`, { voter, addresses, others })
   })
 }
+
+/** The recorded version of an absent node says nothing, because it may have been upgraded meanwhile. */
+export const releaseFindings = (control: Control): readonly Finding[] =>
+  [...control.members.values()]
+    .filter(({ version }) => isOlder(version, OLDEST_NEIGHBOUR))
+    .filter(({ id }) => !isUnreachable(control, id) && !isShutOut(control, id))
+    .map(({ name, version }) => finding('node-too-old', `node/${name}`, { node: name, version }))
 
 export const spaceFindings = (voters: readonly string[]): readonly Finding[] =>
   voters.length === 0 ? [] : [finding('events-refused', 'cluster', { voters })]

@@ -36,7 +36,7 @@ import { diskShortage } from '../storage/disk-full.ts'
 import type { LogRetention } from '../storage/log-retention.ts'
 import type { CandidateCache } from './causes/candidate-cache.ts'
 import { DrainErrors } from './causes/drain-errors.ts'
-import { clusterFindings, linkFindings, spaceFindings } from './cluster-findings.ts'
+import { clusterFindings, linkFindings, releaseFindings, spaceFindings } from './cluster-findings.ts'
 import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
 import { evidenceFindings } from './evidence/evidence-findings.ts'
@@ -324,6 +324,7 @@ export class Monitor {
       ...noQuorum,
       ...oldLogFindings(kernel),
       ...linkFindings(kernel.control, links),
+      ...releaseFindings(kernel.control),
       ...spaceFindings(votersShortOfSpace(kernel)),
       ...(this.knowsAll ? lagFindings(kernel) : []),
       ...ofLog,

@@ -1,5 +1,5 @@
 /** The types of problems of the whole cluster, and of what it does not know. Pure. */
-import { defineProblem, hivemind, LIMITS, MORE_PROBLEMS, step } from '@hivemind/base'
+import { defineProblem, hivemind, LIMITS, MORE_PROBLEMS, OLDEST_NEIGHBOUR, step } from '@hivemind/base'
 import { shortageText } from '@hivemind/kernel'
 
 export interface UnknownProblems {
@@ -196,6 +196,22 @@ export const CLUSTER_TYPES = {
         `The cluster works until a voter reaches ${LIMITS.connectionsMax} connections (up to ` +
           `${LIMITS.connectionsPerMember} per member). Monitor the voters' memory and CPU usage`
       )
+    ]
+  }),
+
+  'node-too-old': defineProblem({
+    about: ['node'],
+    reporter: 'voter',
+    severity: 'critical',
+    // After all nodes were upgraded at once, the log has their old versions until each has reported or failed.
+    afterMs: 60_000,
+    meaning: `A node runs a release before ${OLDEST_NEIGHBOUR}, which cannot work beside this one.`,
+    advice: 'Upgrade the node, or remove it.',
+    cause: ({ node, version }: { node: string; version: string }) =>
+      `${node} runs ${version}, but only ${OLDEST_NEIGHBOUR} or later works beside this release`,
+    remedy: ({ node }) => [
+      step(`Install the cluster's release on ${node} (`, hivemind`upgrade status`, ' shows it),'),
+      step('or remove the node: ', hivemind`node remove ${node}`)
     ]
   }),
 
