@@ -39,7 +39,7 @@ export interface Cluster {
 export const isUp = ({ condition }: Member): boolean => condition !== 'unreachable' && condition !== 'unknown'
 export const isDialable = (one: Member): boolean => isUp(one) && one.behindNat !== true
 export const isVoter = ({ wanted }: Member): boolean => wanted === 'voter'
-export const isOfPool = ({ tags }: Member): boolean => tags?.['pool'] !== undefined
+export const isOfPool = ({ tags }: Pick<Member, 'tags'>): boolean => tags?.['pool'] !== undefined
 export const hostsOf = ({ addresses }: Member): string[] => addresses.map(address => parseHostPort(address).host)
 
 export const machineOf = <One extends Surveyed>({ id }: Member, machines: readonly One[]): One | undefined =>

@@ -13,8 +13,7 @@ export const warningTypes = {
   'machine-lacks': {
     reason: 'limit',
     meaning: 'A machine has too little memory, an untested system, or a kernel that cannot run containers.'
-  },
-  'no-way-back': { reason: 'limit', meaning: 'After the upgrade, the next run of a job or action prevents a rollback.' }
+  }
 } as const satisfies WarningTypes
 
 export const warningOf = warningFactory(warningTypes)

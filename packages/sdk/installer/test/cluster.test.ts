@@ -5,7 +5,6 @@ import type { Tools } from '../src/machine/machine.ts'
 import { SURVEY_SCRIPT } from '../src/machine/survey.ts'
 import { openHttpsPort } from '../src/setup/access.ts'
 import { prepareSetup } from '../src/setup/prepare.ts'
-import { upgradePlanText } from '../src/upgrade/plan.ts'
 import { prepareUpgrade } from '../src/upgrade/rolling-upgrade.ts'
 import { member } from './machines.ts'
 
@@ -18,6 +17,7 @@ interface Host {
   readonly address: string
   readonly node?: string
   readonly lists?: readonly Member[]
+  readonly problem?: string
   readonly isStale?: boolean
   readonly cpu?: string
   readonly hasPackage?: boolean
@@ -43,9 +43,6 @@ const surveyOf = (name: string, { address, node, cpu = 'amd64', hasPackage = nod
     ...(node === undefined ? [] : [`member.json {"cluster":"${KNOWN.id}","id":"${idOf(node)}"}`])
   ].join('\n')
 
-const ROLE = { name: 'till', holders: 1, actions: [] }
-const JOB = { name: 'nightly', paused: false, task: { role: 'till', action: 'count', members: [], any: false } }
-
 function toolsFor(hosts: Hosts, release = '0.1.4'): Tools {
   async function run(name: string, script: string, options?: { onLine?: (line: string) => void }): Promise<string> {
     const host = hosts[name]
@@ -56,8 +53,8 @@ function toolsFor(hosts: Hosts, release = '0.1.4'): Tools {
     options?.onLine?.('listening')
     if (script.includes('perl')) return '0 open\n1 open'
     if (host.lists === undefined) throw new Error(`${name}: no agent`)
-    if (/role\W+list/.test(script)) return JSON.stringify({ items: [ROLE] })
-    if (/cron\W+list/.test(script)) return JSON.stringify({ items: [JOB] })
+    if (script.includes('problems'))
+      return JSON.stringify({ items: [{ type: host.problem, object: 'cluster', severity: 'info', cause: '' }] })
     return JSON.stringify({ items: host.lists, item: { remaining: [] }, meta: { stale: host.isStale === true } })
   }
   return { ssh: { run, signal: new AbortController().signal }, reporter: { hint() {}, step() {} } } as never
@@ -111,12 +108,19 @@ t.test('a voter that is behind is not believed that no node needs the upgrade', 
   await t.rejects(upgrade([], { a: { ...a, isStale: true }, e }, '0.1.3'), /a is behind or has no quorum/)
 })
 
-t.test('only the plan of an upgrade that brings 0.1.6 names the jobs that will prevent a rollback', async t => {
-  const { plan, release, warnings } = await upgrade([], { a, e }, '0.1.6')
-  t.match(upgradePlanText(plan, release, warnings), /^warning: .* prevents a rollback.*: nightly\./m)
-  t.strictSame((await upgrade([], { a, e }, '0.1.5')).warnings, [])
-  const lists = MEMBERS.map(one => ({ ...one, version: '0.1.6' }))
-  t.strictSame((await upgrade([], { a: { ...a, lists }, e }, '0.1.7')).warnings, [])
+t.test('an upgrade beyond 0.1.8 starts only from a finished upgrade of all nodes to 0.1.8', async t => {
+  const listing = (change: Partial<Member>, problem = 'disk-full'): Hosts => {
+    const lists = MEMBERS.map(one => ({ ...one, version: '0.1.8', ...(one.name === 'e' && change) }))
+    return { a: { ...a, lists, problem }, e }
+  }
+  await t.rejects(
+    upgrade([], listing({ version: '0.1.7' }), '0.1.9'),
+    /nodes e \(0.1.7\) cannot .* upgrade to 0.1.8 first.* pool refresh .* upgrade finish; or.* stop all nodes/
+  )
+  await t.rejects(upgrade([], listing({ version: '0.1.7', tags: { pool: 'web' } }), '0.1.9'), /pool machines e /)
+  await t.rejects(upgrade([], listing({}, 'upgrade-unfinished'), '0.1.9'), /0.1.8 is not finished/)
+  await t.resolves(upgrade([], listing({}), '0.1.9'))
+  await t.resolves(upgrade([], listing({ version: '0.1.9' }, 'upgrade-unfinished'), '0.1.9'))
 })
 
 t.test('a plain node does not stand in for a voter, even with its ID and address', async t => {

@@ -4,8 +4,7 @@
 import type { ControlPlanePeer, Member } from '@hivemind/api'
 import t from 'tap'
 import { planUpgrade } from '../../src/cluster/upgrade-plan.ts'
-import { type Asked, member, peer, status } from '../answering.ts'
-import { job, answers as usualAnswers } from '../route-answers.ts'
+import { member, peer, status } from '../answering.ts'
 import { withAgent } from '../with-agent.ts'
 
 const LEADER = { degraded: false, leader: { id: '12D3Kooa', name: 'a' } }
@@ -59,37 +58,26 @@ t.test('the command shows who runs what, what is next and what is held back', as
   t.match(out, /needs +0\.1\.1 for secrets, since entry 812/)
 })
 
-t.test('the command names the jobs and actions that will prevent a rollback, while one is possible', async t => {
-  const { item: role } = (usualAnswers['role-show']?.({} as Asked) ?? {}) as { readonly item: object }
-  const actions = [
-    { name: 'fill', about: '', repeatable: true },
-    { name: 'pay', about: '', repeatable: false }
-  ]
-  const roles = [
-    { ...role, name: 'pages', holders: 1, actions: [] },
-    { ...role, name: 'web', holders: 0, actions }
-  ]
-  const jobOf = (name: string, task = {}) => ({ ...job, name, task: { ...job.task, any: false, ...task } })
-  const jobs = [
-    jobOf('follows'),
-    { ...jobOf('paused'), paused: true },
-    jobOf('any', { any: true }),
-    jobOf('named', { members: ['a'] }),
-    jobOf('tagged', { selector: 'ssd' }),
-    jobOf('everywhere', { role: 'web' }),
-    jobOf('pays', { role: 'web', action: 'pay' })
-  ]
-  async function namesFor(target: string, needed: string): Promise<unknown> {
-    const answers = {
-      'role-list': () => ({ items: roles }),
-      'cron-list': () => ({ items: jobs }),
-      status: () => ({ item: status({ neededReleases: [{ version: needed, feature: 'secrets', index: 8 }] }) })
-    }
-    const { exit, out } = await withAgent(t, answers, ['upgrade', 'status', '--to', target])
-    t.equal(exit, 0)
-    return [...out.matchAll(/^warning .* finish: (.*)\. To keep/gm)].map(([, names]) => names)
+t.test('no node is next until all nodes run 0.1.8 and that upgrade is finished', async t => {
+  const found = {
+    role: '',
+    object: 'cluster',
+    severity: 'info',
+    cause: '',
+    remedy: '',
+    since: '2026-01-01T00:00:00.000Z',
+    nodes: [],
+    nodeCount: 0
   }
-  t.strictSame(await namesFor('0.1.6', '0.1.1'), ['follows, pays', 'web pay'])
-  t.strictSame(await namesFor('0.1.5', '0.1.1'), [])
-  t.strictSame(await namesFor('0.1.6', '0.1.6'), [])
+  async function statusOf(nodes: string, type: string): Promise<{ next: unknown; wait: string }> {
+    const answers = {
+      'member-list': () => ({ items: cluster(nodes) }),
+      'problem-list': () => ({ items: [{ ...found, type }], complete: true })
+    }
+    const { out } = await withAgent(t, answers, ['upgrade', 'status', '--to', '0.1.9', '-o', 'json'])
+    return JSON.parse(out).item
+  }
+  t.match(await statusOf('a=0.1.8 d=0.1.7,plain', 'disk-full'), { next: null, wait: /d \(0.1.7\) .* at once/ })
+  t.match(await statusOf('a=0.1.8 d=0.1.8,plain', 'upgrade-unfinished'), { next: null, wait: /upgrade finish/ })
+  t.match(await statusOf('a=0.1.8 d=0.1.8,plain', 'disk-full'), { next: { name: 'd' }, wait: /^$/ })
 })

@@ -30,10 +30,13 @@ export interface Health {
 /** How many entries a node may lag behind the log. `upgrade status` has the same limit. */
 const LAG_MAX = 1_000
 
+export const readProblems = async (machine: Machine): Promise<Health['problems']> =>
+  (await machine.ask(['problems'], problems)).items
+
 export const readHealth = async (machine: Machine): Promise<Health> => ({
   status: await machine.ask(['status'], status),
   roles: (await machine.ask(['role', 'list'], roles)).items,
-  problems: (await machine.ask(['problems'], problems)).items
+  problems: await readProblems(machine)
 })
 
 /**

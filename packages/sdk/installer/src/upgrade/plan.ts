@@ -80,11 +80,7 @@ export const librariesToInstall = ({ survey }: Surveyed, { version }: Release): 
 
 const originsOf = ({ sources }: Release): string => [...new Set(sources.map(({ origin }) => origin))].join(', ')
 
-export const upgradePlanText = (
-  { nodes, voters }: UpgradePlan,
-  release: Release,
-  warnings: readonly string[] = []
-): string =>
+export const upgradePlanText = ({ nodes, voters }: UpgradePlan, release: Release): string =>
   [
     `Save a backup in ${BACKUP_DIR} on a node, and then install hivemind ${release.version} ` +
       `(${originsOf(release)}) in this order:`,
@@ -103,6 +99,5 @@ export const upgradePlanText = (
             )
           )
         ]
-      : []),
-    ...warnings.map(warning => warningLine(warningOf('no-way-back', warning)))
+      : [])
   ].join('\n')

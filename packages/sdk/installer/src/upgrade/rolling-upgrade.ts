@@ -19,7 +19,7 @@ import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
 import { quoted } from '../machine/ssh.ts'
 import { STATE_DIR } from '../machine/survey.ts'
 import { shortageRefusals } from '../setup/plan.ts'
-import { faultsOf, obstacleOf, readHealth } from './health.ts'
+import { faultsOf, obstacleOf, readHealth, readProblems } from './health.ts'
 import {
   BACKUP_DIR,
   librariesToInstall,
@@ -28,7 +28,7 @@ import {
   type UpgradeNode,
   type UpgradePlan
 } from './plan.ts'
-import { hasTaskFailover, readRollbackWarnings } from './rollback.ts'
+import { startingPointRefusal } from './starting-point.ts'
 
 export interface UpgradeRequest {
   /** Nodes that ssh reaches in another way than this computer remembers. */
@@ -45,7 +45,6 @@ export interface Upgrade {
   readonly cluster: Cluster
   readonly release: Release<PackageSource>
   readonly plan: UpgradePlan<Machine>
-  readonly warnings: readonly string[]
   readonly waitMs: number
 }
 
@@ -79,6 +78,8 @@ export async function prepareUpgrade(request: UpgradeRequest, tools: Tools): Pro
       : await givenPackages(packageFiles, cluster.seed)
   if (sources[0] === undefined) throw refusal('there is no package to install; add --package FILE')
   const release = { version: sources[0].version, sources }
+  const unready = await startingPointRefusal(cluster.members, release.version, () => readProblems(cluster.seed))
+  if (unready !== null) throw refusal(unready)
   const {
     item: { remaining },
     meta: { stale }
@@ -91,9 +92,7 @@ export async function prepareUpgrade(request: UpgradeRequest, tools: Tools): Pro
       `${cluster.seed.destination} is behind or has no quorum, so it cannot tell which release each node runs`
     )
   await expectLibraries(plan, release)
-  const bringsFailover = hasTaskFailover(release.version) && members.some(({ version }) => !hasTaskFailover(version))
-  const warnings = bringsFailover ? await readRollbackWarnings(cluster.seed) : []
-  return { cluster, release, plan, warnings, waitMs }
+  return { cluster, release, plan, waitMs }
 }
 
 /** Otherwise apt would fail at one node, after the nodes before it have been upgraded. */

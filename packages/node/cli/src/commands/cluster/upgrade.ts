@@ -16,7 +16,6 @@ import {
 } from '@hivemind/command/output'
 import { followUpdate, outdatedRoles } from '@hivemind/command/roles'
 import { groupByVersion, planUpgrade, type UpgradePlan } from '../../cluster/upgrade-plan.ts'
-import { lacksRoute } from '../../compat.ts'
 import { warningOf } from '../../warning-types.ts'
 
 export const upgradeStatus = defineCommand({
@@ -27,7 +26,7 @@ export const upgradeStatus = defineCommand({
     'node is held back until the last node is upgraded. Until such a feature is used, nodes of the older release can ' +
     'join and nodes can be downgraded; "needs" shows when that is no longer possible. Voters that are catching up ' +
     'are only known to the leader; use --addr to ask it.',
-  examples: ['hivemind upgrade status', 'hivemind upgrade status --to 0.1.2', 'hivemind upgrade status -w'],
+  examples: ['hivemind upgrade status', 'hivemind upgrade status --to 0.1.9', 'hivemind upgrade status -w'],
   operands: [],
   options: {
     to: { kind: 'text', value: 'VERSION', about: 'The release to upgrade to. Default: the newest that a node runs.' }
@@ -35,7 +34,7 @@ export const upgradeStatus = defineCommand({
   watches: true,
   async run({ options: { to } }, context) {
     if (to !== undefined && !/^\d{1,9}\.\d{1,9}\.\d{1,9}(?:[-+][\w.+-]{1,40})?$/.test(to))
-      throw usageError(`--to is "${to}", expected a version such as 0.1.2`)
+      throw usageError(`--to is "${to}", expected a version such as 0.1.9`)
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const [{ item: status, meta }, { items: members }, { items: peers }] = await Promise.all([
@@ -43,14 +42,13 @@ export const upgradeStatus = defineCommand({
         client.call('member-list'),
         client.call('control-plane-list')
       ])
-      const plan = planUpgrade(status, members, peers, to)
+      const plan = await checkedPlan(client, members, planUpgrade(status, members, peers, to))
       const { heldBack = [], neededReleases = [] } = status
-      const warnings = await readWarnings(client, plan.target, neededReleases)
       return {
         kind: 'UpgradeStatus',
-        item: { ...plan, heldBack, neededReleases, warnings },
+        item: { ...plan, heldBack, neededReleases },
         meta,
-        text: (style: Style) => planText(plan, { heldBack, neededReleases, warnings }, style)
+        text: (style: Style) => planText(plan, { heldBack, neededReleases }, style)
       }
     })
   }
@@ -59,22 +57,16 @@ export const upgradeStatus = defineCommand({
 interface Features {
   readonly heldBack: NonNullable<Status['heldBack']>
   readonly neededReleases: NonNullable<Status['neededReleases']>
-  readonly warnings: readonly string[]
 }
 
-/** What will prevent a rollback by itself, unless the log prevents it already. */
-async function readWarnings(
-  client: Client,
-  target: string,
-  needed: Features['neededReleases']
-): Promise<readonly string[]> {
-  const { hasTaskFailover, rollbackWarnings } = await import('@hivemind/installer')
-  if (!hasTaskFailover(target) || needed.some(({ version }) => hasTaskFailover(version))) return []
-  const [roles, jobs] = await Promise.all([client.call('role-list'), client.call('cron-list')])
-  return rollbackWarnings(roles.items, jobs.items)
+/** No node is next while the cluster is not in the state from which a live upgrade starts. */
+async function checkedPlan(client: Client, members: readonly Member[], plan: UpgradePlan): Promise<UpgradePlan> {
+  const { startingPointRefusal } = await import('@hivemind/installer')
+  const wait = await startingPointRefusal(members, plan.target, async () => (await client.call('problem-list')).items)
+  return wait === null ? plan : { ...plan, next: null, wait }
 }
 
-function planText(plan: UpgradePlan, { heldBack, neededReleases, warnings }: Features, style: Style): string {
+function planText(plan: UpgradePlan, { heldBack, neededReleases }: Features, style: Style): string {
   const { versions } = plan
   const table = renderTable(
     {
@@ -92,8 +84,7 @@ function planText(plan: UpgradePlan, { heldBack, neededReleases, warnings }: Fea
     fields(style, [
       ['next', nextText(plan)],
       ['held back', waiting.length === 0 ? 'nothing' : waiting.join('; ')],
-      ...(needed.length === 0 ? [] : [['needs', needed.join('; ')] as const]),
-      ...warnings.map(warning => ['warning', warning] as const)
+      ...(needed.length === 0 ? [] : [['needs', needed.join('; ')] as const])
     ])
   ].join('\n')
 }
@@ -164,7 +155,7 @@ export const upgradeRun = defineCommand({
       } = upgrade
       const nodes = plan.nodes.map(({ member }) => member.name)
       const dryRun = options['dry-run']
-      if (nodes.length > 0 && (await confirmPlan(context, upgradePlanText(plan, release, upgrade.warnings), options)))
+      if (nodes.length > 0 && (await confirmPlan(context, upgradePlanText(plan, release), options)))
         await performUpgrade(upgrade, tools)
       const done = dryRun ? 'dry run: nothing was changed' : `upgraded ${nodes.join(', ')} to ${version}`
       context.output.show({
@@ -227,13 +218,11 @@ export const upgradeFinish = defineCommand({
   }
 })
 
-/** Features of the agent itself wait for this entry. Agents of earlier releases have none. */
+/** Features of the agent itself wait for this entry. */
 async function recordFinish(client: Client, version: string, reason: string): Promise<void> {
   const { neededReleases = [] } = await client.status()
   if (neededReleases.some(needed => needed.version === version)) return
-  await client.call('upgrade-finish', { body: { reason } }).catch((error: unknown) => {
-    if (!lacksRoute(error)) throw error
-  })
+  await client.call('upgrade-finish', { body: { reason } })
 }
 
 /** @throws {HivemindError} HIVE_CLI_MIXED_RELEASES, since an older node could not run the updated roles */
