@@ -30,7 +30,7 @@ t.test('events with values that would change are refused, and nothing is appende
   const latin = await site.a.try('log append --type lost -', {
     input: Buffer.from('1\n"Zoë"\n', 'latin1')
   })
-  t.match(latin, { code: 2, stderr: /byte 4 is 0xeb, which is not UTF-8 \(line 2 column 4\)/ })
+  t.match(latin, { code: 2, stderr: /line 2: the text is not UTF-8/ })
   t.match(await post(Buffer.from('{"events":[{"type":"lost","payload":"Zoë"}]}', 'latin1')), {
     status: 400,
     text: /0xeb/

@@ -36,7 +36,7 @@ t.test('commands that read stdin by default refuse an endless pipe', async t => 
 
 t.test('log append refuses an endless line, and endless UTF-16', async t => {
   t.match(await pipedFrom('cat /dev/zero', 'log append --type t -'), { code: 2, stderr: 'longer than 8388608 bytes' })
-  const utf16 = String.raw`yes | tr '\n' '\0'`
+  const utf16 = String.raw`{ printf '\377\376'; yes | tr '\n' '\0'; }`
   t.match(await pipedFrom(utf16, 'log append --type t -'), { code: 2, stderr: 'limited to 67108864 bytes' })
 })
 

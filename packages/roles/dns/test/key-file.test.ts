@@ -32,14 +32,14 @@ t.test('a key file may be saved by any editor', async t => {
     windows,
     `\ufeff${windows}`,
     Buffer.from(`\ufeff${windows}`, 'utf16le'),
-    Buffer.from(windows, 'utf16le').swap16()
+    Buffer.from(`\ufeff${windows}`, 'utf16le').swap16()
   ]) {
     writeFileSync(path, bytes)
     t.same(await readKey(path), key)
   }
   writeFileSync(path, Buffer.from('key "h\xfc" {', 'latin1'))
   await t.rejects(readKey(path), {
-    message: `${path}: byte 7 is 0xfc, which is not UTF-8 (line 1 column 7); save the text as UTF-8`
+    message: `${path}: the text is not UTF-8; save it as UTF-8`
   })
   await t.rejects(readKey(`${path}.old`), { message: `cannot read the key file ${path}.old: it does not exist` })
 })

@@ -131,7 +131,7 @@ const REFUSED: ReadonlyArray<readonly [string, Files | string, RegExp]> = [
   ['a no-break space after a dash', web('ports:\n  -\u00a01:1'), /:5: .*no-break space/],
   ['a tab', 'services:\n\tweb: {}', /:2: this line is indented with a tab/],
   ['a line of a quoted text that is not indented', web('command: "a\nb"'), /:4: .*not indented more than its key/],
-  ['Latin-1', { 'compose.yaml': Buffer.from(web('user: ä'), 'latin1') }, /line 4 .*save the text as UTF-8/],
+  ['Latin-1', { 'compose.yaml': Buffer.from(web('user: ä'), 'latin1') }, /not UTF-8; save it as UTF-8/],
   ['a key that is there twice', web('image: b'), /:4: the key "image" is already defined on line 3/],
   ['a password that YAML takes for a tag', web('user: !hunter2'), /^compose.yaml:4: (?!.*hunter2)/],
   ['a password that YAML takes for an alias', web('user: *hunter2'), /^compose.yaml:4: (?!.*hunter2)/],

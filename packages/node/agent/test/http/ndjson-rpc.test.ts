@@ -158,7 +158,7 @@ t.test('a call that parsing would change silently is refused, as over HTTP', asy
     ['{"a":1,"a":2}', /payload\.a is there twice/],
     ['1e400', /payload is 1e400/],
     ['1234567890123456789', /payload is 1234567890123456789/],
-    ['"Zo\xeb"', /0xeb, which is not UTF-8/]
+    ['"Zo\xeb"', /is not UTF-8/]
   ] as const) {
     const call = `{"id":1,"call":"log-append","body":{"events":[{"type":"x","payload":${payload}}]}}\n`
     const [answer] = await answers(socket, Buffer.from(call, 'latin1'), 1)

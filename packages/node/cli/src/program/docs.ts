@@ -71,8 +71,8 @@ them.`
 const INPUT_ROWS: ReadonlyArray<readonly [string, string, string]> = [
   [
     'text in files, stdin and requests',
-    'UTF-8 and UTF-16, with or without a byte order mark; any line ends',
-    'other encodings (the error gives the byte position)'
+    'UTF-8, and UTF-16 with a byte order mark; any line ends',
+    'other encodings, and text with a NUL'
   ],
   [
     'size of a file or stdin',

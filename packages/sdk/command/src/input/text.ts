@@ -45,14 +45,14 @@ export function parseJsonObject(text: string): JsonObject {
   return value as JsonObject
 }
 
-/** The lines of a stream. @throws {SyntaxError} with the position of a byte that is no text */
+/** The lines of a stream. @throws {SyntaxError} with the number of a line that is no text */
 export async function* textLines(stream: AsyncIterable<string | Uint8Array>): AsyncGenerator<string> {
   let line = 1
   let pieces: Buffer[] = []
   let bytes = 0
   const take = (last: Buffer): readonly string[] => {
     // Without its end in CR LF. Lines may also end in CR only.
-    const lines = decodeText(Buffer.concat([...pieces, last]), line)
+    const lines = decodeLine(Buffer.concat([...pieces, last]), line)
       .replace(/\r$/, '')
       .split('\r')
     pieces = []
@@ -71,6 +71,14 @@ export async function* textLines(stream: AsyncIterable<string | Uint8Array>): As
     if (bytes > LINE_BYTES_MAX) throw new SyntaxError(`line ${line} is longer than ${LINE_BYTES_MAX} bytes`)
   }
   if (bytes > 0) yield* take(Buffer.alloc(0))
+}
+
+function decodeLine(bytes: Uint8Array, line: number): string {
+  try {
+    return decodeText(bytes)
+  } catch (cause) {
+    throw new SyntaxError(`line ${line}: ${(cause as Error).message}`, { cause })
+  }
 }
 
 /** The chunks of a stream as UTF-8. UTF-16 only comes from files, so it is read to its end and converted at once. */

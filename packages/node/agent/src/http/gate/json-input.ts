@@ -54,7 +54,7 @@ export function* readBody(bytes: Uint8Array, route: RouteName | undefined, admis
   return json === '' ? undefined : yield* readJson(json, route, admission)
 }
 
-/** @throws {HivemindError} HIVE_API_BAD_REQUEST that names the first invalid byte */
+/** @throws {HivemindError} HIVE_API_BAD_REQUEST */
 export function checkUtf8(bytes: Uint8Array, what: string): void {
   if (!isUtf8(bytes)) orBadRequest(what, () => decodeText(bytes))
 }
