@@ -1,70 +1,52 @@
 /**
  * Local times of a time zone. A local time is written as the milliseconds that it would have in UTC, so that it can be
- * calculated with. Node knows the rules of the zones.
+ * calculated with.
  */
 
-const DAY_MS = 86_400_000
-/** Clocks only change at whole quarters of an hour, so one lookup is enough for each. */
-const QUARTER_MS = 900_000
-const OFFSETS_MAX = 1_000
-const PARTS = ['year', 'month', 'day', 'hour', 'minute', 'second'] as const
+/** Stored jobs may name a zone by an alias that only `Intl` knows, such as `PST`. It takes longer to load. */
+function zoneIdOf(name: string): string {
+  try {
+    return new Temporal.ZonedDateTime(0n, name).timeZoneId
+  } catch {
+    return zoneOfAlias(name)
+  }
+}
+
+function zoneOfAlias(timeZone: string): string {
+  const resolved = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone
+  return new Temporal.ZonedDateTime(0n, resolved).timeZoneId
+}
 
 export class TimeZone {
-  readonly #format: Intl.DateTimeFormat
-  readonly #offsets = new Map<number, number>()
+  readonly #name: string
 
   /** @throws {RangeError} when the zone is unknown */
   constructor(name: string) {
-    this.#format = new Intl.DateTimeFormat('en-US', {
-      timeZone: name,
-      hourCycle: 'h23',
-      year: 'numeric',
-      month: 'numeric',
-      day: 'numeric',
-      hour: 'numeric',
-      minute: 'numeric',
-      second: 'numeric'
-    })
+    this.#name = zoneIdOf(name)
   }
 
   localOf(instant: number): number {
-    return instant + this.#offsetAt(instant)
+    return instant + this.#at(instant).offsetNanoseconds / 1e6
   }
 
   /**
    * When a local time comes, the first time if it comes twice. A time that is skipped counts as the end of the gap.
    */
   instantOf(local: number): { readonly at: number; readonly isSkipped: boolean } {
-    const before = local - this.#offsetAt(local - DAY_MS)
-    const after = local - this.#offsetAt(local + DAY_MS)
-    for (const at of [Math.min(before, after), Math.max(before, after)])
-      if (this.localOf(at) === local) return { at, isSkipped: false }
-    return { at: this.nextChange(local - DAY_MS, local + DAY_MS) ?? after, isSkipped: true }
+    const plain = Temporal.Instant.fromEpochMilliseconds(local).toZonedDateTimeISO('UTC').toPlainDateTime()
+    const earlier = plain.toZonedDateTime(this.#name, { disambiguation: 'earlier' })
+    const isSkipped = !earlier.toPlainDateTime().equals(plain)
+    const at = (isSkipped && earlier.getTimeZoneTransition('next')) || earlier
+    return { at: at.epochMilliseconds, isSkipped }
   }
 
-  /** The first moment after a change of the clocks between two others; null when they have the same offset. */
+  /** The first change of the clocks between two moments; null if there is none. */
   nextChange(from: number, through: number): number | null {
-    const offset = this.#offsetAt(from)
-    if (this.#offsetAt(through) === offset) return null
-    let same = from
-    let other = through
-    while (other - same > 1) {
-      const middle = Math.floor((same + other) / 2)
-      if (this.#offsetAt(middle) === offset) same = middle
-      else other = middle
-    }
-    return other
+    const at = this.#at(from).getTimeZoneTransition('next')?.epochMilliseconds ?? Infinity
+    return at <= through ? at : null
   }
 
-  #offsetAt(instant: number): number {
-    const quarter = Math.floor(instant / QUARTER_MS) * QUARTER_MS
-    const known = this.#offsets.get(quarter)
-    if (known !== undefined) return known
-    const found = new Map(this.#format.formatToParts(quarter).map(({ type, value }) => [type, Number(value)]))
-    const [year = 0, month = 1, day, hour, minute, second] = PARTS.map(part => found.get(part) ?? 0)
-    const offset = Date.UTC(year, month - 1, day, hour, minute, second) - quarter
-    if (this.#offsets.size >= OFFSETS_MAX) this.#offsets.clear()
-    this.#offsets.set(quarter, offset)
-    return offset
+  #at(instant: number): Temporal.ZonedDateTime {
+    return Temporal.Instant.fromEpochMilliseconds(Math.floor(instant)).toZonedDateTimeISO(this.#name)
   }
 }
