@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import { fetchOutside } from '@hivemind/system/outside'
+import { fetchOutside, retryAfterMs } from '@hivemind/system/outside'
 import * as z from 'zod'
 
 export interface ProviderErrorOptions {
@@ -185,20 +185,13 @@ function errorOf(what: string, { status, headers }: Response, text: string, secr
 }
 
 /**
- * `Retry-After` has seconds or a date. `RateLimit-Reset`, in seconds since 1970, may be when the whole quota is back,
- * an hour after the next request is allowed, so it only shortens the pause.
+ * `RateLimit-Reset`, in seconds since 1970, may be when the whole quota is back, an hour after the next request is
+ * allowed, so it only shortens the pause.
  */
 export function retryMsOf(headers: Headers, now = Date.now()): number {
-  const after = headers.get('retry-after')
   const reset = headers.get('ratelimit-reset')
-  const ms =
-    after !== null
-      ? /^\d+$/.test(after)
-        ? Number(after) * 1_000
-        : Date.parse(after) - now
-      : reset !== null
-        ? Math.min(Number(reset) * 1_000 - now, RETRY_MS)
-        : RETRY_MS
+  const untilReset = reset === null ? RETRY_MS : Math.min(Number(reset) * 1_000 - now, RETRY_MS)
+  const ms = retryAfterMs(headers.get('retry-after'), now) ?? untilReset
   return Number.isFinite(ms) ? Math.min(Math.max(ms, 1_000), RETRY_MS_MAX) : RETRY_MS
 }
 

@@ -3,7 +3,7 @@ import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createSecureContext, getCACertificates } from 'node:tls'
-import { agentFor, namingProxy, proxyFor } from '@hivemind/system/outside'
+import { agentFor, namingProxy, proxyFor, retryAfterMs } from '@hivemind/system/outside'
 import type { Client } from 'acme-client'
 import type { Config } from '../config.ts'
 import { isInDoubt, resendDelayMs } from './retries.ts'
@@ -139,16 +139,6 @@ export async function openHttp(
 }
 
 /**
- * The header has seconds or a date (RFC 9110 10.2.3).
- *
- * @returns 0 if it is missing or invalid
- */
-export function retryAfterMs(headers: Readonly<Record<string, unknown>>): number {
-  const text = String(headers['retry-after'] ?? '')
-  return Math.max(0, /^\d{1,9}$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now() || 0)
-}
-
-/**
  * Replace the library's interceptor, which waits as long as any `Retry-After` says, may perform a write twice, and
  * reduces errors to their text.
  */
@@ -188,7 +178,7 @@ function errorIn({ config = {}, response, message, code }: Failure, proxy: strin
   return new AuthorityError(
     type.startsWith(PREFIX) && !isUnavailable ? type.slice(PREFIX.length) : UNREACHABLE,
     detail || `the CA answered with status ${status}`,
-    { waitMs: retryAfterMs(headers), status }
+    { waitMs: retryAfterMs(headers['retry-after']) ?? 0, status }
   )
 }
 

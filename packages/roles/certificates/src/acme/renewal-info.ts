@@ -1,8 +1,10 @@
 /** Asks the CA when it wants a certificate to be renewed (ARI, RFC 9773), which `acme-client` cannot do. */
+
+import { retryAfterMs } from '@hivemind/system/outside'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
 import type { RenewalWindow } from '../timing.ts'
-import { loaded, openHttp, retryAfterMs } from './authority.ts'
+import { loaded, openHttp } from './authority.ts'
 
 const directory = z.object({ renewalInfo: z.url({ protocol: /^https$/ }) })
 const time = z.iso.datetime({ offset: true }).transform(text => Date.parse(text))
@@ -33,7 +35,11 @@ export async function askRenewalInfo(url: string, signal: AbortSignal): Promise<
   const { data, headers } = await axios.get<unknown>(url, { signal, maxContentLength: 65_536 })
   const read = renewalInfo.safeParse(data).data
   if (read === undefined) throw new Error('its answer has no valid "suggestedWindow"')
-  return { window: read.suggestedWindow, explanation: read.explanationURL ?? '', waitMs: retryAfterMs(headers) }
+  return {
+    window: read.suggestedWindow,
+    explanation: read.explanationURL ?? '',
+    waitMs: retryAfterMs(headers['retry-after']) ?? 0
+  }
 }
 
 interface Element {

@@ -1,6 +1,7 @@
 /** Which failures of a download pass by themselves, and how long to wait for that (RFC 9110, 10.2.3). */
 import { setTimeout as delay } from 'node:timers/promises'
 import { incomplete } from '@hivemind/role'
+import { retryAfterMs } from '@hivemind/system/outside'
 
 const PAUSES_MS = [500, 1_000, 2_000, 4_000]
 /** Somebody waits for the image, so a server that asks for a longer pause is reported at once. */
@@ -40,8 +41,7 @@ export class Retries {
   async pause(retryAfter = ''): Promise<boolean> {
     this.#signal.throwIfAborted()
     this.#endsAt ??= performance.now() + TOTAL_MS
-    const askedMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1_000 : Date.parse(retryAfter) - Date.now() || 0
-    const pauseMs = Math.max(askedMs, this.#pausesMs.shift() ?? Infinity)
+    const pauseMs = Math.max(retryAfterMs(retryAfter) ?? 0, this.#pausesMs.shift() ?? Infinity)
     if (pauseMs > PAUSE_MS_MAX || performance.now() + pauseMs > this.#endsAt) return false
     await delay(pauseMs, undefined, { signal: this.#signal }).catch(() => this.#signal.throwIfAborted())
     return true
