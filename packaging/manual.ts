@@ -2,9 +2,8 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { localLinks } from '../scripts/docs/page-checks.ts'
-import { installedRedirects } from '../scripts/docs/redirects.ts'
 
-/** The manual, its redirects, the examples, and every other page that a link leads to, by their paths from the root. */
+/** The manual, the examples, and every other page that a link leads to, by their paths from the root. */
 export function installedManual(root: string): Map<string, Buffer> {
   const read = (path: string): Buffer => readFileSync(join(root, path))
   const manual = globSync('docs/**/*.{md,png}', { cwd: root })
@@ -12,7 +11,6 @@ export function installedManual(root: string): Map<string, Buffer> {
   const exclude = ['**/node_modules', '**/package-lock.json']
   const examples = globSync('examples/**/*.{md,ts,json,ndjson,txt}', { cwd: root, exclude })
   const files = new Map(['README.md', 'CHANGELOG.md', ...manual, ...examples].map(path => [path, read(path)]))
-  for (const [path, text] of installedRedirects(manual)) files.set(path, Buffer.from(text))
   // The loop also visits the pages that it adds.
   for (const [path, content] of files) {
     const links = path.endsWith('.md') ? localLinks(path, content.toString()) : []

@@ -1,5 +1,5 @@
 /**
- * `npm test`, `test:gate`, `test:long` and `test:release`: run one suite; the last line is `N passed, N failed`.
+ * `npm test`, `test:gate` and `test:long`: run one suite; the last line is `N passed, N failed`.
  *
  * Starts the files; reads the file tree.
  */
@@ -16,12 +16,11 @@ import { PassedFiles } from './testing/passed-files.ts'
 import { Report } from './testing/report.ts'
 import { runSuite } from './testing/run-suite.ts'
 import { chooseGate, longestFirst, shardOf } from './testing/schedule.ts'
-import { isExpectedSkip, isLong, suiteOf } from './testing/suites.ts'
+import { isExpectedSkip, isLong } from './testing/suites.ts'
 
 const USAGE = `usage: npm test -- [PATH... | --changed [REF]] [--fast] [--rewrite] [--list] [--record]
        npm run test:long -- [PATH... | --changed [REF]] [--shard N/M] [--resume] [--list] [--record]
        npm run test:gate -- [--shard N/M] [--resume] [--list]
-       npm run test:release -- [PATH...] [--shard N/M] [--resume] [--list] [--record]
   PATH        the test files there, of any suite
   --changed   only files that the changes since REF can reach (default: HEAD)
   --fast      no tests with real agents, and no checks of the repository
@@ -40,7 +39,6 @@ const flag = { type: 'boolean', default: false } as const
 const FLAGS = {
   long: flag,
   gate: flag,
-  release: flag,
   changed: flag,
   fast: flag,
   rewrite: flag,
@@ -63,7 +61,7 @@ interface Selection {
 }
 
 /** @throws {Error} for wrong arguments */
-function select({ long, release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+function select({ long, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
   const isWanted = (file: string): boolean => !(fast || rewrite) || !(usesAgents(file) || file === REPOSITORY_TEST)
   if (words.length > 0 && !changed) {
     const paths = words.map(fromRoot)
@@ -77,16 +75,15 @@ function select({ long, release, changed, fast, rewrite }: Options, words: reado
   const all = findTests(root, []).filter(isWanted)
   const paths = changed ? changedPaths(root, words[0] ?? 'HEAD') : []
   const reached = changed ? reachedTests(root, all, paths) : all.filter(file => file !== REPOSITORY_TEST)
-  const suite = release ? 'release' : long ? 'long' : 'quick'
-  const files = reached.filter(file => suiteOf(file) === suite || (!long && isOfChangedRole(file, paths)))
+  const files = reached.filter(file => isLong(file) === long || (!long && isOfChangedRole(file, paths)))
   const command = ['npm run test:long', ...(changed ? ['-- --changed', ...words] : [])].join(' ')
-  const left = long ? 0 : reached.filter(file => suiteOf(file) === 'long' && !files.includes(file)).length
+  const left = long ? 0 : reached.filter(file => isLong(file) && !files.includes(file)).length
   return { files, advice: left === 0 ? [] : [`to run the ${left} files of long tests too:\n  ${command}`] }
 }
 
-function selectGate({ release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
-  if (words.length > 0 || release || changed || fast || rewrite) throw new Error('the gate chooses its files itself')
-  const long = findTests(root, []).filter(file => suiteOf(file) === 'long')
+function selectGate({ changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+  if (words.length > 0 || changed || fast || rewrite) throw new Error('the gate chooses its files itself')
+  const long = findTests(root, []).filter(isLong)
   const { day, paths } = recentChanges(root)
   const gate = chooseGate({ files: long, reached: reachedTests(root, long, paths), day, durations })
   const files = Object.values(gate).flat()

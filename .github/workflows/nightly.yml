@@ -15,12 +15,6 @@ jobs:
     with:
       command: npm run test:long -- --shard ${{ matrix.shard }}
 
-  # So a broken upgrade shows before the day of a release.
-  older-releases:
-    uses: ./.github/workflows/debian.yml
-    with:
-      command: npm run test:release
-
   # Each night has another seed, and a repeated run has the same.
   mixed:
     uses: ./.github/workflows/debian.yml

@@ -9,10 +9,6 @@ jobs:
     uses: ./.github/workflows/debian.yml
     with: { command: .ci/run }
 
-  older-releases:
-    uses: ./.github/workflows/debian.yml
-    with: { command: 'npm run test:release' }
-
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -31,7 +27,7 @@ jobs:
 
   # The only job that may write. It runs no code of the repository or of its dependencies.
   draft:
-    needs: [gate, older-releases, packages]
+    needs: [gate, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

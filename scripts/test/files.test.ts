@@ -3,14 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { findTests, missingPaths, usesAgents } from '../testing/files.ts'
-import {
-  ABOUT_TIMING,
-  ALWAYS_IN_GATE,
-  BEFORE_RELEASE,
-  isLong,
-  LONG_IN_PACKAGES,
-  QUICK_SCENARIOS
-} from '../testing/suites.ts'
+import { ABOUT_TIMING, ALWAYS_IN_GATE, isLong, LONG_IN_PACKAGES, QUICK_SCENARIOS } from '../testing/suites.ts'
 
 const paths = [
   'packages/core/raft/test/a.test.ts',
@@ -52,7 +45,7 @@ t.test('a path selects the test files below it once, however it is typed', async
 const all = findTests(join(import.meta.dirname, '..', '..'), [])
 
 t.test('every file that a suite names exists', async t => {
-  const named = [...QUICK_SCENARIOS, ...LONG_IN_PACKAGES, ...BEFORE_RELEASE, ...ABOUT_TIMING, ...ALWAYS_IN_GATE]
+  const named = [...QUICK_SCENARIOS, ...LONG_IN_PACKAGES, ...ABOUT_TIMING, ...ALWAYS_IN_GATE]
   t.same(
     named.filter(path => !all.some(file => file.startsWith(path))),
     []

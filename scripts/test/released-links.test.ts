@@ -1,7 +1,8 @@
-/** Goal: no link that a release printed, and no path of a page that it installed, is dead. Reads the git history. */
+/** Goal: no link that the last release printed, and no path of a page that it installed, is dead. Reads the git history. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { OLDEST_NEIGHBOUR } from '@hivemind/base'
 import t from 'tap'
 import { installedManual } from '../../packaging/manual.ts'
 import { RELEASES } from '../../test/rig/old-release.ts'
@@ -13,7 +14,6 @@ const files = installedManual(ROOT)
 const pages = new Map([...files].filter(([path]) => path.endsWith('.md')).map(([path, text]) => [path, `${text}`]))
 
 const isInRepository = (path: string): boolean => existsSync(join(ROOT, path))
-const isRedirect = (path: string): boolean => pages.get(path)?.startsWith('This page is at [') === true
 const git = (...words: readonly string[]): string[] =>
   execFileSync('git', words, { cwd: ROOT, encoding: 'utf8' }).trimEnd().split('\n')
 
@@ -34,27 +34,22 @@ t.test('the links between the installed pages work', async t => {
   )
 })
 
-for (const [version, commit] of Object.entries(RELEASES)) {
-  const skip = spawnSync('git', ['cat-file', '-e', commit], { cwd: ROOT }).status !== 0 && 'needs the git history'
+const commit = RELEASES[OLDEST_NEIGHBOUR]
+const skip = spawnSync('git', ['cat-file', '-e', commit], { cwd: ROOT }).status !== 0 && 'needs the git history'
 
-  t.test(`the links that ${version} printed work in the package`, { skip }, async t => {
-    const links = [...new Set(printedBy(commit))].map(link => `[link](${link})`).join('\n')
-    const targets = [...pages].filter(([path]) => links.includes(path))
-    const problems = linkProblems(
-      new Map([...targets, [version, links]]),
-      path => files.has(path) && (isInRepository(path) || isRedirect(path))
-    )
-    t.strictSame(
-      problems.filter(problem => problem.startsWith(version)),
-      []
-    )
-  })
+t.test('the links that the last release printed work in the package', { skip }, async t => {
+  const links = [...new Set(printedBy(commit))].map(link => `[link](${link})`).join('\n')
+  const targets = [...pages].filter(([path]) => links.includes(path))
+  const problems = linkProblems(new Map([...targets, [commit, links]]), path => files.has(path) && isInRepository(path))
+  t.strictSame(
+    problems.filter(problem => problem.startsWith(commit)),
+    []
+  )
+})
 
-  if (version === '0.1.0') continue // It had no Debian package.
-  t.test(`the package has every page that ${version} installed`, { skip }, async t => {
-    t.strictSame(
-      git('ls-tree', '-r', '--name-only', commit, 'docs').filter(path => !files.has(path)),
-      []
-    )
-  })
-}
+t.test('the package has every page of the last release', { skip }, async t => {
+  t.strictSame(
+    git('ls-tree', '-r', '--name-only', commit, 'docs').filter(path => !files.has(path)),
+    []
+  )
+})

@@ -1,7 +1,6 @@
 /**
- * The three suites. `npm test` takes about seven minutes on two slow cores, with its installs. `npm run test:release`
- * has the live upgrades from older releases, and `npm run test:long` every other file. A new scenario is long, and a
- * new test of a package is quick, unless it is listed here. Pure.
+ * The two suites. `npm test` takes about seven minutes on two slow cores, with its installs, and `npm run test:long`
+ * has every other file. A new scenario is long, and a new test of a package is quick, unless it is listed here. Pure.
  */
 
 import { folderOfPackage } from '../workspaces.ts'
@@ -113,7 +112,7 @@ const WAITING: readonly string[] = [
 
 export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ...WITH_MORE_PROGRAMS]
 
-/** Whether a file is too slow for `npm test`. The files of `npm run test:release` are too. */
+/** Whether a file is too slow for `npm test`. */
 export const isLong = (file: string): boolean =>
   usesAgents(file) ? !QUICK_SCENARIOS.includes(file) : LONG_IN_PACKAGES.includes(file)
 
@@ -123,24 +122,10 @@ const scenarios = (names: string): string[] =>
     .split(/\s+/)
     .map(name => `test/${name}.test.ts`)
 
-/** Live upgrades from releases before the last one. The long suite opens their stored data instead. */
-export const BEFORE_RELEASE: readonly string[] = scenarios(`
-  upgrade/first-release upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release
-  upgrade/sixth-release upgrade/seventh-release upgrade/eighth-release
-  upgrade/consumers upgrade/deployer-token upgrade/full-stores upgrade/memory-count upgrade/producer-token
-  upgrade/shared-memory upgrade/usage-events applications/earlier-release identity/upgrade monitoring/both-releases
-`)
-
-export type Suite = 'quick' | 'long' | 'release'
-
-export const suiteOf = (file: string): Suite =>
-  BEFORE_RELEASE.includes(file) ? 'release' : isLong(file) ? 'long' : 'quick'
-
 /** They check how soon something happens, or that a timeout does not fire, so other files must not delay them. */
 export const ABOUT_TIMING: readonly string[] = scenarios(`
   cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk faults/stalled-voter outages/behind
-  upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release upgrade/sixth-release
-  upgrade/seventh-release upgrade/eighth-release upgrade/previous-release
+  upgrade/previous-release
 `)
 
 export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)

@@ -12,7 +12,6 @@ import { roleClientProblems } from './imports/role-clients.ts'
 import { testImportProblems } from './imports/test-imports.ts'
 import { unreachableFiles } from './imports/unreachable-files.ts'
 import { leakProblems } from './leaks.ts'
-import { oldNameProblems } from './old-names.ts'
 import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
 import { roleLayoutProblems } from './role-layout.ts'
@@ -36,7 +35,6 @@ export function tidy({ sources, manifests, started }: Repository): Problem[] {
       ),
       ...purityProblems(source),
       ...nameProblems(source),
-      ...oldNameProblems(source),
       ...leakProblems(source),
       ...sharedCodeProblems(source),
       ...durabilityProblems(source),

@@ -17,10 +17,8 @@ import t, { type Test } from 'tap'
 import { Laptop } from '../rig/clients/laptop.ts'
 import { databaseService, IS_SWEEP, importImage } from '../rig/fixtures/database/engines.ts'
 import { enterOwnNetwork, expectOk, run, startCommand, unavailable, until } from '../rig/index.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
 import { applyFile, appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
-const old = oldRelease(RELEASES['0.1.3'])
 const skip = appsUnavailable() || unavailable('psql', 'pg_restore')
 if (skip !== false) {
   t.pass('', { skip })
@@ -107,11 +105,6 @@ t.test('on a terminal, a command gets one unless -T is given', async t => {
     await ended
     t.same([child.exitCode, written().includes('error')], [code, false])
   }
-})
-
-t.test('the command line of 0.1.3 still runs a command', { skip: old === null && 'no such release' }, async t => {
-  const words = ['--data-dir', site.living.dataDir, '--timeout', '60s', ...exec('cat')]
-  t.same(await run(words, old?.hivemind, { input: 'old' }), { code: 0, stdout: 'old', stderr: '' })
 })
 
 t.test('psql and a parallel pg_restore work through forward, which is audited', async t => {

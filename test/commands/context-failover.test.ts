@@ -6,11 +6,10 @@ import { join } from 'node:path'
 import { contextNamed, keepVoters, knownVoters } from '@hivemind/command'
 import t from 'tap'
 import { expectOk, freePort, lite, run, runSystem, Site } from '../rig/index.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const site = new Site({ t })
 const env = { HOME: site.path('laptop') }
-const laptop = async (line: string, program?: string) => await run(line.split(' '), program, { env })
+const laptop = async (line: string) => await run(line.split(' '), undefined, { env })
 const saved = () => contextNamed(env, 'prod')
 const knownPorts = () => new Set(knownVoters(env, saved()).voters.map(({ addr }) => Number(new URL(addr).port)))
 const ports = { a: await freePort(), b: await freePort(), c: await freePort() }
@@ -47,12 +46,6 @@ t.test('a context learns the voters with an open port, and follows their changes
   expectOk(await laptop('node list'))
   t.strictSame(knownPorts(), new Set([ports.a, ports.b]))
   t.equal(writtenAt(), before, 'the file with the tokens is left alone')
-})
-
-t.test('release 0.1.3 uses the same file', async t => {
-  const old = oldRelease(RELEASES['0.1.3'])
-  if (old === null) t.pass('', { skip: 'the history does not contain the commit' })
-  else t.match(expectOk(await laptop('auth whoami', old.hivemind)).stdout, /person:ann/)
 })
 
 t.test('a frozen voter is passed over for one with a renewed certificate, and stays known', async t => {

@@ -6,9 +6,7 @@ import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs
 import { join } from 'node:path'
 import t from 'tap'
 import { isAlive, Site, until } from '../rig/index.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
-const old = oldRelease(RELEASES['0.1.3'])
 const site = new Site({ t })
 
 const ROLE = `import { writeFileSync } from 'node:fs'
@@ -36,8 +34,8 @@ async function snapshot(name: string, copy: string): Promise<void> {
 }
 
 /** Start a copy, and wait until it or its original has ended. @returns the copy's error */
-async function boot(copy: string, original: string, options = {}): Promise<string> {
-  const { pid } = site.node(copy).launch(options)
+async function boot(copy: string, original: string): Promise<string> {
+  const { pid } = site.node(copy).launch()
   const rival = site.node(original).pid
   await until('one of them to end', async () => !isAlive(pid) || (rival !== 0 && !isAlive(rival)))
   if (isAlive(pid)) throw new Error(`${copy} has stopped its original`)
@@ -86,15 +84,6 @@ t.test('copies of the leader, a voter and a plain node stop before they run a ro
     t.equal(hasRunRole(`${name}2`), false)
   }
   for (const name of names) await expectOriginal(name, `${name}2`)
-})
-
-t.test('a copy that does not ask, as one of 0.1.3, is stopped too', { skip: old === null }, async t => {
-  const program = join(old?.root ?? '', 'packages/node/agent/bundle/main.js')
-  for (const name of ['a', 'd']) {
-    await snapshot(name, `${name}3`)
-    t.equal(await boot(`${name}3`, name, { program }), 'HIVE_AGENT_CLONED')
-    await expectOriginal(name, `${name}3`)
-  }
 })
 
 t.test('a node that was killed returns at another address, and has lost nothing', async t => {

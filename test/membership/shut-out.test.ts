@@ -12,10 +12,8 @@ import { decodeJoinReply, decodePullFrame, encodeCall, encodeJoin, encodePull } 
 import t from 'tap'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
 import { Site, until } from '../rig/index.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
-const old = oldRelease(RELEASES['0.1.3'])
-const site = new Site({ t, each: name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}) })
+const site = new Site({ t })
 
 const BUMP = 'epoch bump --require-approval --yes'
 const PRESENT = ['a', 'b', 'd']
@@ -87,14 +85,6 @@ function indexesIn(bytes: Uint8Array): readonly number[] {
 t.before(async () => {
   await site.voters(3)
   for (const name of ['d', 'e']) await site.join(name, 'a')
-})
-
-t.test('the option is refused while a member runs 0.1.3', { skip: old === null }, async t => {
-  await site.join('old', 'a')
-  t.match((await site.a.try(BUMP)).stderr, /HIVE_UPGRADE_PENDING.*runs on old/)
-  t.equal((await statusOf('a')).epoch, 1)
-  await site.node('old').kill()
-  await site.a.run('node remove old --yes')
 })
 
 t.test('every member ends the open streams of an absent node, and answers no new ones', async t => {

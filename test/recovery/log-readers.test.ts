@@ -1,16 +1,12 @@
 /**
- * Goal: a reader of the log learns of refused entries, of a node that is cut off, and of a lost history, and the
- * clients and agents of 0.1.5 work with today's. Method: real agents, a backup and its restore.
+ * Goal: a reader of the log learns of refused entries, of a node that is cut off, and of a lost history.
+ * Method: real agents, a backup and its restore.
  */
-import { join } from 'node:path'
-import type { Client, LogRow } from '@hivemind/api'
+import type { LogRow } from '@hivemind/api'
 import t from 'tap'
-import { type Node, run, Site, startCommand, until } from '../rig/index.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { type Node, Site, startCommand, until } from '../rig/index.ts'
 
-const old = oldRelease(RELEASES['0.1.5'])
-const withOld = { skip: old === null && 'the history does not contain the commit' }
-const site = new Site({ t, each: name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}) })
+const site = new Site({ t })
 
 const LOST = { code: 'HIVE_LOG_HISTORY_LOST' }
 const file = site.path('x.hivebak')
@@ -30,13 +26,6 @@ async function appendEvents({ client: { log } }: Node, type: string, count: numb
 
 async function marksOn({ client }: Node): Promise<unknown[]> {
   return [(await client.log.show(1)).outcome, (await client.log.show(refused)).outcome]
-}
-
-async function oldClient({ dataDir }: Node): Promise<Client> {
-  const { connect } = await import(join(old?.root ?? '', 'node_modules/@hivemind/api/dist/index.js'))
-  const client: Client = connect({ dataDirectory: dataDir })
-  t.teardown(() => client.close())
-  return client
 }
 
 t.test('the mark of a refused entry outlasts a snapshot, and reaches a node that never applied it', async t => {
@@ -90,30 +79,9 @@ t.test('after a restore, a position continues exactly if its entry has survived'
   await site.node('n').run('backup restore', file, '--name', 'n', '--listen', n.address, '--reason', 'drill')
   await site.node('n').start()
   await t.rejects(firstOf(n.client.log.follow({ after: lost })), LOST)
-  await t.test('release 0.1.5 follows the log, gets the error, and reads the backup', withOld, async t => {
-    const { log } = await oldClient(n)
-    t.equal((await firstOf(log.follow({ from: refused }))).index, refused)
-    await t.rejects(firstOf(log.follow({ from: index + 1 })), LOST)
-    t.equal((await run(['backup', 'inspect', file], old?.hivemind)).code, 0)
-  })
+  await t.rejects(firstOf(n.client.log.follow({ from: index + 1 })), LOST)
   await appendEvents(n, 'new', 40)
   await t.rejects(firstOf(n.client.log.follow({ after: lost })), LOST, 'also when the new log is longer')
   t.equal((await firstOf(n.client.log.follow({ after: survived, types: ['kept', 'new'] }))).type, 'new')
   t.strictSame(await marksOn(n), [undefined, 'refused'])
-})
-
-t.test('an agent of 0.1.5 is followed by index, and its snapshot leaves a gap after the upgrade', withOld, async t => {
-  const agent = await site.init('old')
-  const { log } = agent.client
-  await appendEvents(agent, 'early', 1_500)
-  await until('a snapshot', async () => (await agent.client.status()).snapshotIndex >= 1_000)
-  const { index } = await appendEvents(agent, 'late', 1)
-  const rows = log.follow({ from: 1, types: ['late'] })
-  t.equal((await rows.next()).value.index, index)
-  await t.rejects(firstOf(log.follow({ after: '0-000000000000' })), /older than 0.1.6/)
-  await site.node('old').kill()
-  await site.node('old').start()
-  const next = await appendEvents(agent, 'late', 1)
-  t.strictSame(await firstOf(rows), next)
-  t.strictSame([(await log.show(100)).outcome, (await log.show(index)).outcome], ['unknown', undefined])
 })

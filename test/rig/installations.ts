@@ -1,8 +1,7 @@
 /** The programs of two releases, installed for each node at a path that stays the same, as a package manager does. */
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, rmSync } from 'node:fs'
-import { join, relative } from 'node:path'
-import { roleFolders } from '../../packaging/assemble.ts'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 
 export type Release = 'old' | 'new'
 type Packaging = typeof import('../../packaging/assemble.ts')
@@ -18,12 +17,6 @@ export class Installations {
   async assemble(release: Release, checkout: string): Promise<void> {
     const { assemble } = (await import(join(checkout, 'packaging/assemble.ts'))) as Packaging
     assemble(this.#folder(release))
-    if (release === 'new') return
-    // The package of 0.1.1 lacks libraries of the roles `certificates` and `hypervisor`, which its checkout has.
-    for (const from of roleFolders(join(checkout, 'node_modules'))) {
-      const to = join(this.#folder(release), relative(checkout, from))
-      if (!existsSync(to)) cpSync(from, to, { recursive: true })
-    }
   }
 
   /** Replace the files of a node. Processes that run there go on. */

@@ -1,6 +1,5 @@
 /**
- * An earlier release, built from this repository's history, for tests of the three promises in CONTRIBUTING.md, and of
- * what still works with releases before the last one.
+ * An earlier release, built from this repository's history, for tests of the three promises in CONTRIBUTING.md.
  *
  * Runs git, tar and npm; writes below `tmp`, where later runs find it again. Node runs no TypeScript in node_modules.
  */
@@ -11,7 +10,7 @@ import { delimiter, dirname, join } from 'node:path'
 const ROOT = join(import.meta.dirname, '../..')
 const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
 
-/** The commit of each release. They have the data formats 1 to 8. */
+/** The commit of each release. They have the data formats 1 to 9. */
 export const RELEASES = {
   '0.1.0': '7b01a1e',
   '0.1.1': 'c15f5f9d',

@@ -1,13 +1,12 @@
 /**
- * Goal: requests, commands and reports of a role work on every node, also beside the first release, and a role follows
- * the tags of nodes. Method: a voter and two members; later a member of release 7b01a1e, which knows none of it.
+ * Goal: requests, commands and reports of a role work on every node, and a role follows the tags of nodes. Method: a
+ * voter and two members.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, freePort, run, Site, startCommand, until } from '../rig/index.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { Site, startCommand, until } from '../rig/index.ts'
 
 const site = new Site()
 const directory = mkdtempSync(join(tmpdir(), 'hm-reach-'))
@@ -133,44 +132,4 @@ t.test('a role follows the tags of nodes, and a token gives a new node its tags'
   t.equal(await site.a.run('zone list --on all'), 'NODE  PLACE\nb     at b\nd     at d\n')
   await site.a.run('node tag b zone=fra')
   await until('the end on b', async () => (await held()).join() === 'd')
-})
-
-const old = oldRelease(RELEASES['0.1.0'])
-t.test('a node of the first release is answered as before', { skip: old === null }, async t => {
-  const other = new Site({ t })
-  const port = await freePort()
-  t.teardown(async () => {
-    await run(['agent', 'stop', '--data-dir', join(directory, 'old')], old?.hivemind)
-  })
-  await other.init('a')
-  const token = await other.token()
-  expectOk(
-    await run(
-      [
-        'join',
-        other.a.address,
-        '--name',
-        'old',
-        '--data-dir',
-        join(directory, 'old'),
-        '--listen',
-        `127.0.0.1:${port}`,
-        '--token',
-        token
-      ],
-      old?.hivemind
-    )
-  )
-  const answers = 'reconcile () {}, asks: { name: defineAsk(z.object({}), (_, { self }) => self.name) }'
-  const plain = write('plain', ONE, answers)
-  await other.a.run('role enable', plain, '--on', 'old')
-  const ask = ['role', 'ask', 'plain', 'name', '--data-dir', join(directory, 'old')]
-  await until('the role there', async () => (await run(ask, old?.hivemind)).stdout === '"old"\n')
-  const { code, stderr } = await other.a.try('role ask plain name')
-  t.equal(code, 5)
-  t.match(stderr, /HIVE_ROLE_ELSEWHERE: old runs release 0\.1\.0[\s\S]*hint +Find its holders: hivemind role list/)
-  t.match(stderr, /see why: hivemind problems\n/)
-  const later = write('later', EVERY, 'reconcile () {}')
-  const selecting = await other.a.try('role enable', later, '-l', 'zone=ams')
-  t.match(selecting.stderr, /HIVE_NOT_FOUND: no node has the tags/)
 })

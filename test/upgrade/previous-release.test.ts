@@ -1,7 +1,7 @@
 /**
- * Goal: a cluster of release 0.1.8 (data format 8) is upgraded node by node; its clients notice nothing, all its data
- * stays, and no node is reported as behind. Method: as for 0.1.3, with a web form that has a producer token, a mailer
- * with `each` and `text()`, usage events of ssh users, and a chain of two roles with stores that is never idle.
+ * Goal: a cluster of release 0.1.8 is upgraded node by node; its clients notice nothing, all its data stays, and no
+ * node is reported as behind. Method: a busy cluster with every shipped role, a web form that has a producer token, a
+ * mailer with `each` and `text()`, usage events of ssh users, and a chain of two roles with stores that is never idle.
  *
  * Roles: all.
  */

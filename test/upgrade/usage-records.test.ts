@@ -1,5 +1,5 @@
 /**
- * Goal: the role accounts of 0.1.5 and today's read each other's usage, so that a voter of either can hold the role.
+ * Goal: the role accounts of 0.1.8 and today's read each other's usage, so that a voter of either can hold the role.
  * Method: that release's own role in its own harness, and today's, take turns on the same resources.
  *
  * Roles: ssh-proxy.
@@ -19,7 +19,7 @@ import {
 import { RELEASES } from '../rig/old-release.ts'
 import { bundleReleased, isInHistory, releasedModules } from './released-code.ts'
 
-const COMMIT = RELEASES['0.1.5']
+const COMMIT = RELEASES['0.1.8']
 const skip = !isInHistory(COMMIT) && 'the history does not contain the commit'
 /** They fill two parts of each proxy. */
 const NAMES = Array.from({ length: 100 }, (_, index) => `user-${100 + index}`)

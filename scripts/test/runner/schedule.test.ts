@@ -4,9 +4,9 @@ import t from 'tap'
 import { readDurations } from '../../testing/durations.ts'
 import { findTests } from '../../testing/files.ts'
 import { chooseGate, GATE_SECONDS, longestFirst, runSeconds, shardOf } from '../../testing/schedule.ts'
-import { isAlwaysInGate, suiteOf } from '../../testing/suites.ts'
+import { isAlwaysInGate, isLong } from '../../testing/suites.ts'
 
-const files = findTests(join(import.meta.dirname, '../../..'), []).filter(file => suiteOf(file) === 'long')
+const files = findTests(join(import.meta.dirname, '../../..'), []).filter(isLong)
 const durations = readDurations()
 
 t.test('the longest files start first, and a new scenario counts as a minute', async t => {

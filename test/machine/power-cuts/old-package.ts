@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { runSystem } from '../../rig/cleanup.ts'
 import { oldRelease, RELEASES } from '../../rig/old-release.ts'
 
-const OLD_VERSION = '0.1.3'
+const OLD_VERSION = '0.1.8'
 const ROOT = join(import.meta.dirname, '../../..')
 
 /** @returns its path below `tmp`, where later runs find it again */

@@ -13,7 +13,7 @@ export const siteRoot = (suite: Suite): string => prepareSshRoot(suite, ['sudo',
 
 /** nspawn mounts the machine's own control groups read-only if they are of version 1. */
 const WITH_CONTROLLERS = 'for group in $(findmnt -nlt cgroup -o TARGET); do mount -o remount,bind,rw $group; done'
-/** For volumes, and for the disks of the containers of 0.1.2. */
+/** For volumes. */
 const WITH_LOOP_DEVICES = 'mknod /dev/loop-control c 10 237; for n in $(seq 0 99); do mknod /dev/loop$n b 7 $n; done'
 const REPLICA_ADDRESS = `for pid in $(grep -lsx nginx /proc/[0-9]*/comm | cut -d / -f 3); do
   [ /proc/$pid/ns/net -ef /proc/1/ns/net ] || nsenter -t $pid -n ip -4 address show scope global || :

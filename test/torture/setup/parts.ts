@@ -145,7 +145,7 @@ export const upgradeUnderLoad: Part = async (machines, { say, trusted, packageOf
   await deploy(machines, NAMES, { hivemind: words => machines.hivemind(words, previous.hivemind) })
   const broken = breakPackage(packageOf(), machines.home)
   const untouched = (): string[] =>
-    NAMES.filter(name => machines.on(name).run('dpkg-query -W hivemind').endsWith('0.1.2'))
+    NAMES.filter(name => machines.on(name).run('dpkg-query -W hivemind').endsWith('0.1.8'))
   const stop = async (): Promise<{ readonly name: string; readonly wayBack: string }> => {
     const { code, stderr } = await machines.hivemind(['upgrade', 'run', '--package', broken, '--wait', '10s', '--yes'])
     const [, name = '', wayBack = ''] = /stopped at node (\w).*go back with: ([^\n]*)/s.exec(stderr) ?? []

@@ -20,8 +20,8 @@ const PARTS: Readonly<Record<string, Part>> = {
 }
 
 function previousRelease(): OldRelease {
-  const release = oldRelease(RELEASES['0.1.2'])
-  if (release === null) throw new Error('the history of this checkout does not reach back to 0.1.2')
+  const release = oldRelease(RELEASES['0.1.8'])
+  if (release === null) throw new Error('the history of this checkout does not reach back to 0.1.8')
   const node = join(release.root, 'node_modules/node')
   if (!existsSync(node)) symlinkSync(join(ROOT, 'node_modules/node'), node) // Its package contains Node.
   return release

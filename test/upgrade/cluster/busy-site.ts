@@ -27,7 +27,7 @@ export const POOL = {
 const USER_DATA =
   'exec "$NODE" "$HIVEMIND" join {{peers}} --name {{name}} --token {{token}} --listen "$LISTEN" --data-dir "$DATA"'
 
-/** As a team wrote it for 0.1.1, with words that later releases use themselves. It makes machines ready. */
+/** A team's role, with words that later releases use themselves. It makes machines ready. */
 const APP_ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'
 

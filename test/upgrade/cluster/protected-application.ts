@@ -13,8 +13,6 @@ import * as upgrade from './upgrade-steps.ts'
 
 const { site, hivemind, json, step } = upgrade
 const VARIABLES = { NOTES_KEY: 'a key' }
-/** The keys of a small service that stops at once. */
-export const BOX = 'image: box, mem_limit: 32M, stop_signal: SIGKILL'
 
 /** The service serves the files of its volume. */
 const composeOf = (version: string, volume: string): string => `name: notes

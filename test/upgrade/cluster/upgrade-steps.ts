@@ -47,7 +47,7 @@ export const json = async <Item = Row>(
 ): Promise<{ readonly item: Item; readonly items?: readonly Row[] }> =>
   JSON.parse(await hivemind(release, node, [...line.split(' '), '-o', 'json']))
 
-/** What a program shows of the stored data. Lists of roles are in `item`, as scripts for 0.1.1 expect. */
+/** What a program shows of the stored data. Lists of roles are in `item`. */
 async function shownBy(release: Release, node: string): Promise<Row> {
   const shown: Record<string, unknown> = {}
   for (const [line, fields] of Object.entries(lists)) {
@@ -113,15 +113,6 @@ export async function startClients(): Promise<void> {
   const { address: guestAddress } = await guestOf(site, 'web')
   // Its page is a script, which would keep an emulated guest busy. `clientsGoOn` asks for that.
   await addClient('the guest', async () => await get({ host: guestAddress, path: '/no-page' }), /^404 /)
-}
-
-/** For a step that interrupts its service on purpose. */
-export function removeClient(name: string): void {
-  for (const client of clients.splice(
-    clients.findIndex(one => one.name === name),
-    1
-  ))
-    client.stop()
 }
 
 export function stopClients(): void {
@@ -206,7 +197,6 @@ export async function upgradeTwoNodes(t: Test, from: Version): Promise<void> {
   await showsAll(t, 'old', upgraded, 'the old program shows the data of a new agent')
   await showsAll(t, 'new', waiting, 'the new program shows the data of an old agent')
   for (const node of [upgraded, waiting]) {
-    // A holder of 0.1.1 knows no dry run: it must be refused then, and never carried out.
     await hivemind('new', node, ['vm', 'define', 'tried', '--dry-run']).catch(() => {})
     await t.rejects(guestOf(site, 'tried'), /is not listed/, `a dry run through ${node} changes nothing`)
   }
