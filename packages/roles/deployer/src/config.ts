@@ -1,4 +1,4 @@
-/** Settings of the role `hivemind-deployer`. Release 0.1.4 has none, and ignores these. */
+/** Settings of the role `hivemind-deployer`. */
 import * as z from 'zod'
 
 export const config = z.object({

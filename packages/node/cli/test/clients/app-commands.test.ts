@@ -1,6 +1,6 @@
 /** `hivemind app logs` and the orders of `hivemind app`, against a mock agent. */
 import { PassThrough } from 'node:stream'
-import type { AppStatus, PlacedReplica, Plan } from '@hivemind/contracts'
+import type { AppStatus, Plan } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { type Answers, type Asked, answering, problem, teamRole } from '../answering.ts'
 import { ran } from '../running.ts'
@@ -115,32 +115,47 @@ t.test('remove waits until the application is gone, and says what stays', async 
   t.match(await app('remove shop --yes'), { exit: 0, out: 'shop is removed\nthese volumes keep their data\n' })
 })
 
-const UNKNOWN_ASK = { problem: problem({ status: 400, code: 'HIVE_ROLE_ASK', exit: 2, retry: 'no' }) }
-const replica = (name: string): PlacedReplica => ({ name, service: 'web', state: 'serving', on: 'b', vm: name })
-const line = (text: string, second = 0) => ({ node: 'b', value: { time: `2027-01-05T08:00:0${second}Z`, text } })
+const nodesOf = (...names: readonly string[]): Answer =>
+  item({
+    selection: { app: 'shop', services: [] },
+    nodes: names.map(name => ({ on: name, name, reachable: true, hasReplicas: true }))
+  })
+const NODES = nodesOf('b')
+const CAUGHT_UP = { node: 'b', value: { caughtUpAt: '' } }
+const line = (replica: string, text: string, second = 0) => ({
+  node: 'b',
+  value: { service: 'web', replica, time: `2027-01-05T08:00:0${second}.000000000Z`, text }
+})
 
-t.test('logs shows the lines of the nodes of 0.1.2 that answer, as text only, and exits with 10', async t => {
+t.test('logs shows the lines of the nodes that answer, as text only, and exits with 10', async t => {
+  let reads = 0
   const app = await cluster(t, {
-    'app-logs': () => UNKNOWN_ASK,
-    'app-replicas': () => item(['one', 'two'].map(replica)),
-    logs: ({ vm }) => (vm === 'one' ? { problem: problem({ retry: 'no' }) } : { lines: [line('up\u001b[2J')] })
+    'app-logs': ({ name }) => {
+      if (name) return nodesOf('b', 'c')
+      return reads++ % 2 === 0 ? { problem: problem({ retry: 'no' }) } : { lines: [line('two', 'up\u001b[2J')] }
+    }
   })
   const { exit, out, err } = await app('logs shop')
-  t.match({ exit, out, err }, { exit: 10, out: /^two \| up[ -~]+\n$/, err: /one: 1 of 3 voters/ })
+  t.match({ exit, out, err }, { exit: 10, out: /^two \| up[ -~]+\n$/, err: /node [bc]: 1 of 3 voters/ })
   t.match(JSON.parse((await app('logs shop -o json')).out).items, [{ service: 'web', replica: 'two' }])
 })
 
-t.test('logs -f picks up a new replica, and goes on after a break without repeating a line', async t => {
+t.test('logs -f picks up a new node, and goes on after a break without repeating a line', async t => {
   const open = (...lines: readonly object[]): Answer => {
     const stream = new PassThrough({ objectMode: true })
-    for (const one of lines) stream.write(one)
+    for (const one of [...lines, CAUGHT_UP]) stream.write(one)
     return { lines: stream }
   }
-  const one = inTurn({ lines: [line('first', 1)] }, open(line('first', 1), line('second', 2)))
+  const first = line('one', 'first', 1)
+  const places = inTurn(NODES, nodesOf('b', 'c'))
+  const resumed = () => open(first, line('one', 'second', 2))
+  let reads = 0
   const app = await cluster(t, {
-    'app-logs': () => item(null),
-    'app-replicas': inTurn(item([replica('one')]), item(['one', 'two'].map(replica))),
-    logs: ({ vm }) => (vm === 'one' ? one() : open(line('new')))
+    'app-logs': ({ name, since }) => {
+      if (name) return places()
+      if (reads++ === 0) return { lines: [first, CAUGHT_UP] }
+      return since === first.value.time ? resumed() : open(line('two', 'new'))
+    }
   })
   const stop = new AbortController()
   const seen = new Set<string>()
@@ -149,11 +164,6 @@ t.test('logs -f picks up a new replica, and goes on after a break without repeat
     onOut: text => seen.add(text).size === 3 && stop.abort()
   })
   t.same([exit, out.trim().split('\n').sort()], [0, ['one | first', 'one | second', 'two | new']])
-})
-
-const NODES = item({
-  selection: { app: 'shop', services: [] },
-  nodes: [{ on: 'b', name: 'b', reachable: true, hasReplicas: true }]
 })
 
 t.test('logs resumes a stream that breaks between lines of the same time, and shows each once', async t => {
@@ -167,15 +177,9 @@ t.test('logs resumes a stream that breaks between lines of the same time, and sh
   t.same([exit, out], [0, 'one | x\none | x\none | y\n'])
 })
 
-t.test('logs selects and orders the lines of nodes of 0.1.2 itself, and refuses --release', async t => {
-  const app = await cluster(t, {
-    'app-logs': () => UNKNOWN_ASK,
-    'app-replicas': () => item(['one', 'two'].map(replica)),
-    logs: ({ vm }) => ({ lines: (vm === 'one' ? [1, 3] : [2, 4]).map(second => line('up', second)) })
-  })
-  const { out } = await app('logs shop -t --since 2027-01-05T08:00:02Z --until 2027-01-05T09:00:04+01:00')
-  t.equal(out, '2027-01-05T08:00:02.000Z two | up\n2027-01-05T08:00:03.000Z one | up\n')
-  t.match(await app('logs shop --release 1'), { err: /upgrade finish/ })
+t.test('logs is refused if a deployer of 0.1.8 knows no hypervisor that keeps logs', async t => {
+  const app = await cluster(t, { 'app-logs': () => item(null) })
+  t.match(await app('logs shop'), { exit: 6, err: /no hypervisor keeps logs/ })
 })
 
 t.test('logs refuses times that make no sense', async t => {

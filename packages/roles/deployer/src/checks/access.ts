@@ -9,13 +9,13 @@ import {
   parseUsers,
   type RouteUser
 } from '@hivemind/contracts'
-import { supportsRouteAccess } from '../compat.ts'
 import { someOf } from '../lists.ts'
 import { accessWarnings, openedVolumes } from '../releases/admin-only.ts'
 import { forecastAccess } from '../releases/consequences/access.ts'
 import { type NamedSpec, ownValue } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
 import { adminReasons } from '../state/rights.ts'
+import { supportsRouteAccess } from '../stored.ts'
 import { warningOf } from '../warning-types.ts'
 import { type Change, type ChangeWith, isChosen, isOnlyShadow, writesRelease } from './change.ts'
 import { announce, note, refuse, requireConsent, warn } from './check.ts'

@@ -1,7 +1,6 @@
 /** Checks whether a change deletes data, ends its protection, or lets a service run on the wrong data. Pure. */
 
 import { type Consequence, describeWrites, GUEST_KINDS, isAtOrBelow, isOpenRun, replacedIn } from '@hivemind/contracts'
-import { snapshotsProblem, supportsKeptWrites } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
 import { hiddenVolumeRefusals } from '../releases/checks.ts'
 import { comesFromElsewhere, keptTraits, replacedProject, traitsOf } from '../releases/consequences/other-project.ts'
@@ -18,6 +17,7 @@ import { currentRelease, presentServices } from '../state/history.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { copiesInTheWay, describeCopy, incompleteCopies, isStopped, presentRelease } from '../state/stops.ts'
+import { snapshotsProblem, supportsKeptWrites } from '../stored.ts'
 import { warningOf } from '../warning-types.ts'
 import { writersOf } from '../written-files/writers.ts'
 import {

@@ -1,13 +1,13 @@
 /** Checks whether an order must wait for something else: a removal, a restore, a rollout, a start or a run. Pure. */
 
 import { type Consequence, isOpenRun } from '@hivemind/contracts'
-import { stopRefusals } from '../compat.ts'
 import { APP } from '../kinds.ts'
 import { removalObstacles } from '../releases/lost-data.ts'
 import { isJobRun } from '../rollout/runs/history.ts'
 import { type Application, inStartOrder, withDependencies } from '../state/applications.ts'
 import { isUnderway } from '../state/history.ts'
 import { isStopped, stoppedMessage } from '../state/stops.ts'
+import { stopRefusals } from '../stored.ts'
 import type { Change, ChangeWith } from './change.ts'
 import { refuse } from './check.ts'
 

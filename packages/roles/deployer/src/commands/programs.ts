@@ -14,7 +14,6 @@ import {
 } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
-import { supportsRuntimeOptions } from '../compat.ts'
 import { someOf } from '../lists.ts'
 import type { OrderContext } from '../orders/order.ts'
 import { progressOf } from '../rollout/progress.ts'
@@ -72,12 +71,8 @@ const logsInput = appInput.extend({
   release: z.int().min(1).optional()
 })
 
-function locateLogs(
-  { name: app, services, release }: z.output<typeof logsInput>,
-  { view }: OrderContext
-): LogPlaces | null {
+function locateLogs({ name: app, services, release }: z.output<typeof logsInput>, { view }: OrderContext): LogPlaces {
   const application = findApplication(app, readApplications(view.resources))
-  if (!supportsRuntimeOptions(view)) return null
   const {
     row,
     app: { wanted },

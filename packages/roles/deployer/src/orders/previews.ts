@@ -1,9 +1,9 @@
 /** Previews: applications that were created with `--expires`, and remove themselves when that time is over. */
 
 import type { Context, RoleState } from '@hivemind/role'
-import { supportsRuntimeOptions } from '../compat.ts'
 import type { App } from '../kinds.ts'
 import { type Application, readApplications } from '../state/applications.ts'
+import { supportsRuntimeOptions } from '../stored.ts'
 import { changeApp } from './order.ts'
 
 type Preview = NonNullable<App['preview']>

@@ -15,7 +15,6 @@ import {
   type RunStatus
 } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
-import { expectRunSupport } from '../compat.ts'
 import { type OneOff, RUN, type Run, runName } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { nextRunNumber } from '../rollout/runs/history.ts'
@@ -25,6 +24,7 @@ import { findApplication, findService, type ServiceVersion, servicesOf } from '.
 import { sha256 } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import { isHeldBack, presentRelease } from '../state/stops.ts'
+import { expectRunSupport } from '../stored.ts'
 import { baseChange, commitOrder, type OrderContext } from './order.ts'
 
 interface Target {
@@ -118,7 +118,7 @@ export interface CopyOrder extends Target {
   readonly arrivesAs?: string | undefined
   /** Tells the sources of copies apart. */
   readonly source?: string | undefined
-  /** Only for messages. Release 0.1.5 declines this and `deletes`. */
+  /** Only for messages. */
   readonly sourcePath?: string | undefined
   readonly isFolder?: boolean | undefined
   readonly deletes?: boolean | undefined

@@ -2,8 +2,8 @@
 
 import { type Plan, type ServiceChange, stoppedReplica } from '@hivemind/contracts'
 import { type Change, type Service, type Wanted, wantedOf } from '../checks/change.ts'
-import { withWarningsField } from '../compat.ts'
 import type { App } from '../kinds.ts'
+import { withWarningsField } from '../previous.ts'
 import { findApplication, findService, inStartOrder, withDependencies } from '../state/applications.ts'
 import { copiesInTheWay, isReleaseJob, stoppableNames } from '../state/stops.ts'
 import { baseChange, changeApp, commitOrder, keepAction, type OrderContext, withNextVersion } from './order.ts'

@@ -4,13 +4,13 @@
  */
 import { GUEST_KINDS, isStream, matchText, POOL, ROUTE, routeClaimProblem, routeEntryOf } from '@hivemind/contracts'
 import { type ResourceRow, shellLine } from '@hivemind/role'
-import { argumentsProblem, mountKeysProblem, routeKeysProblem, runtimeProblem, upgradeProblems } from '../compat.ts'
 import { settingsClash } from '../rollout/resources/route-settings.ts'
 import { ROUTED_REPLICAS_MAX } from '../rollout/services/replica-set.ts'
 import type { NamedSpec } from '../state/applications.ts'
 import { type Ingress, ingressesOf, networkName, TAGS, volumeResource } from '../state/names.ts'
 import { handOverCommand } from '../state/ownership.ts'
 import { Snapshot } from '../state/snapshot.ts'
+import { argumentsProblem, mountKeysProblem, routeKeysProblem, runtimeProblem, upgradeProblems } from '../stored.ts'
 import type { View } from '../view.ts'
 
 /**

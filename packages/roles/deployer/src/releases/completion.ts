@@ -1,12 +1,12 @@
 /** Completes services with what their file leaves open: volumes for images, standbys, limits and networks. Pure. */
 
 import type { Caller } from '@hivemind/role'
-import { supportsSharedDisks, withAppArmor } from '../compat.ts'
 import type { App, Release } from '../kinds.ts'
 import { withSharedDisks } from '../state/disk-groups.ts'
 import { presentServices } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import type { Snapshot } from '../state/snapshot.ts'
+import { supportsSharedDisks, withAppArmor } from '../stored.ts'
 import type { WantedService } from './draft.ts'
 import { withImageVolumes } from './image-volumes.ts'
 import { type Schedules, spreadStandbys, withBackupChoices, withSchedules } from './protection.ts'

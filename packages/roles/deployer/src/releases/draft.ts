@@ -11,7 +11,6 @@ import {
   UNKNOWN_IMAGE,
   withPlainPrograms
 } from '@hivemind/contracts'
-import { comparableRuntimes, isLegacySpec } from '../compat.ts'
 import type { App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import {
@@ -23,6 +22,7 @@ import {
   servicesOf
 } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'
+import { comparableRuntimes, isLegacySpec } from '../stored.ts'
 import { type Schedules, schedulesOf } from './protection.ts'
 
 /** What a replica is made from. */

@@ -13,12 +13,12 @@ import {
   serviceMounts,
   volumeNameAt
 } from '@hivemind/contracts'
-import { isLegacySpec } from '../compat.ts'
 import type { NamedSpec } from '../state/applications.ts'
 import type { ScaledService } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { sha256 } from '../state/names.ts'
 import { listOf, type Snapshot } from '../state/snapshot.ts'
+import { isLegacySpec } from '../stored.ts'
 import type { Draft, WantedService } from './draft.ts'
 
 const DATA_IMAGES = new Set(

@@ -2,13 +2,13 @@
 
 import { adviceText, hasOtherSource, recoveryAdvice } from '@hivemind/contracts'
 import { remedyText } from '@hivemind/role'
-import { supportsProtectedVolumes } from '../compat.ts'
 import { removalSteps } from '../problem-types.ts'
 import { needsRestore } from '../rollout/resources/restores.ts'
 import { type NamedSpec, servicesOf } from '../state/applications.ts'
 import { sourcesOf } from '../state/data-sources.ts'
 import { volumeName } from '../state/names.ts'
 import type { Snapshot } from '../state/snapshot.ts'
+import { supportsProtectedVolumes } from '../stored.ts'
 
 export interface DataFindings {
   readonly refusals: readonly string[]

@@ -8,7 +8,6 @@ import {
   type ShadowOrder,
   UNKNOWN_IMAGE
 } from '@hivemind/contracts'
-import { isLegacySpec } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed } from '../lists.ts'
 import { stopsForVolumes } from '../rollout/services/volumes.ts'
@@ -22,6 +21,7 @@ import {
 import { currentRelease, isUnderway, type ScaledService } from '../state/history.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { awaitsFirstStart } from '../state/stops.ts'
+import { isLegacySpec } from '../stored.ts'
 import { tunnelNotes } from './consequences/missing-tunnels.ts'
 import type { Draft, DraftedService } from './draft.ts'
 

@@ -13,7 +13,6 @@ import {
 } from '@hivemind/contracts'
 import type { Loss } from '@hivemind/role'
 import { DEFAULT_SCHEDULE } from '../backups/default-schedule.ts'
-import { supportsProtectedVolumes } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import {
@@ -29,6 +28,7 @@ import { expectedUseMiB, nodesFor } from '../state/free-memory.ts'
 import { currentRelease, type ScaledService } from '../state/history.ts'
 import { TAGS, volumeResource } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
+import { supportsProtectedVolumes } from '../stored.ts'
 import type { View } from '../view.ts'
 
 /** Both records have the names of volumes in the Compose file as their keys. */

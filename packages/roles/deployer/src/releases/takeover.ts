@@ -14,7 +14,6 @@ import {
   servingRoute
 } from '@hivemind/contracts'
 import { type Caller, coversApp, type Loss, type ResourceRow } from '@hivemind/role'
-import { supportsRouteAccess } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed } from '../lists.ts'
 import { takenOver } from '../rollout/resources/release-access.ts'
@@ -26,6 +25,7 @@ import { type Ingress, ingressesOf, TAGS, usersPrefix, volumeResource } from '..
 import { isAdminOnly } from '../state/ownership.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { isStopped } from '../state/stops.ts'
+import { supportsRouteAccess } from '../stored.ts'
 import { withoutRoutes } from './consequences/access.ts'
 import type { Draft } from './draft.ts'
 

@@ -34,7 +34,6 @@ import { notFound, type ResourceRow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import type * as z from 'zod'
 import { hasSchedule, ownVolumeRow } from '../backups/default-schedule.ts'
-import { isLegacySpec } from '../compat.ts'
 import { someOf } from '../lists.ts'
 import { diskReportOf } from '../rollout/resources/restores.ts'
 import type { ServiceVersion } from '../state/applications.ts'
@@ -43,6 +42,7 @@ import { TAGS, volumeName, volumeResource } from '../state/names.ts'
 import { isAdminOnly } from '../state/ownership.ts'
 import { volumesOf } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
+import { isLegacySpec } from '../stored.ts'
 
 export type Request = z.output<typeof restoreRequest>
 type Service = Pick<ServiceVersion, 'name' | 'spec'>

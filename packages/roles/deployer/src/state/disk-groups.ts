@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { REPLICA_DEFAULTS, type ServiceSpec } from '@hivemind/contracts'
 import type { ResourceRow, TokenScope } from '@hivemind/role'
-import { isLegacySpec } from '../compat.ts'
+import { isLegacySpec } from '../stored.ts'
 import type { Application, NamedSpec } from './applications.ts'
 import { TAGS } from './names.ts'
 

@@ -10,7 +10,6 @@ import {
   withoutGiven
 } from '@hivemind/contracts'
 import type { Caller, Loss } from '@hivemind/role'
-import { comparableTemplates, supportsVariables } from '../compat.ts'
 import { type Release, type SecretUse, VARIABLE_SET } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import type { Draft, PrivateParts, WantedService } from '../releases/draft.ts'
@@ -21,6 +20,7 @@ import { reservedNameReasons } from '../state/ownership.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import { namesIn, type RecordedSet, setsOf } from '../state/variable-sets.ts'
+import { comparableTemplates, supportsVariables } from '../stored.ts'
 import type { View } from '../view.ts'
 import { Filler } from './filling.ts'
 import {

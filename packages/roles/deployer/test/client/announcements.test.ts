@@ -5,7 +5,7 @@ import type { Context } from '@hivemind/command'
 import type { Consequence, Plan } from '@hivemind/contracts'
 import t from 'tap'
 import { announcePlan, consentFor } from '../../src/client/cluster/announcements.ts'
-import { lossesOfOldPlan } from '../../src/client/cluster/compat.ts'
+import { lossesOfOldPlan } from '../../src/client/cluster/previous.ts'
 
 const PAUSE: Consequence = { kind: 'interrupts', field: 'announcements', text: 'interrupts shop/db' }
 const OPENING: Consequence = { kind: 'opens', field: 'warnings', text: 'operators will be able to read' }

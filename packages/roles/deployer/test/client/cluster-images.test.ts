@@ -15,8 +15,6 @@ t.test('the grant is named only to a token that lacks it, for a name that an imp
 t.test('a refusal names the service and its image, and advises another image if the processor differs', async t => {
   for (const [message, hint, issue] of [
     ['any words', /^Use an image for the nodes' CPU architecture/, { field: 'architecture', text: 'any words' }],
-    ['there are 0 images for amd64 and Linux; found: linux/arm64', /^Use an image for the nodes/],
-    ['the image is for linux/arm64, and not for linux/amd64', /^Use an image for the nodes/],
     ['the disk is full', /^Make room/]
   ] as const) {
     const error = new HivemindError({ code: 'HIVE_ROLE_DECLINED', message, hint: 'Make room.', issue } as never)

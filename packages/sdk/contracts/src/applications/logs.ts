@@ -33,7 +33,7 @@ export const logRequest = logSelection
   .refine(({ follow, until }) => !follow || until === undefined, 'expected either follow or until')
 export type LogRequest = z.output<typeof logRequest>
 
-/** The answer to the deployer's ask `app-logs`. That is null while hypervisors may be of release 0.1.2. */
+/** The answer to the deployer's ask `app-logs`. Release 0.1.8 answers null if no hypervisor keeps logs. */
 export interface LogPlaces {
   readonly selection: z.output<typeof logSelection>
   /** All hypervisors, since a node without replicas of these services may still have the logs of earlier ones. */

@@ -29,7 +29,7 @@ const FIRST_USE_MIB = 64
 
 /** What a node reports about a replica without a limit. Absent under the stored manifest of release 0.1.5. */
 export const memoryReport = z.object({
-  /** What it is counted by: its use, or more while it starts. Release 0.1.6 reports the peak of two days here. */
+  /** What it is counted by: its use, or more while it starts. */
   peakMiB: z.int().min(0).max(67_108_864),
   /** What it uses without page cache and swap, or last used if it does not run. Absent without `PRESENT_MEMORY`. */
   usedMiB: z.int().min(0).max(67_108_864).optional(),

@@ -9,13 +9,13 @@ import {
   serviceMounts,
   tiesToNode
 } from '@hivemind/contracts'
-import { supportsKeptWrites } from '../../compat.ts'
 import { homeNodesOf, homesOf, isMember, mayRunOn, relatedHomes, tiedPathsOf } from '../../host-paths/homes.ts'
 import { type LeftHome, leftHomes } from '../../host-paths/left-homes.ts'
 import { someOf } from '../../lists.ts'
 import { type NamedSpec, ownValue, servicesOf } from '../../state/applications.ts'
 import { currentRelease } from '../../state/history.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
+import { supportsKeptWrites } from '../../stored.ts'
 import {
   asRunning,
   type Change,

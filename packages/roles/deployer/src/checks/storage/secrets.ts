@@ -1,8 +1,8 @@
 /** Checks that an order writes no secret into the log. Pure. */
 
 import type { Consequence } from '@hivemind/contracts'
-import { privateProgramsProblem } from '../../compat.ts'
 import { revisionLosses, runLosses } from '../../releases/consequences/revealed-secrets.ts'
+import { privateProgramsProblem } from '../../stored.ts'
 import type { ChangeWith } from '../change.ts'
 import { refuse, requireConsent } from '../check.ts'
 

@@ -7,7 +7,7 @@ import { paint, printable } from '@hivemind/command/output'
 import type { AskOptions } from '@hivemind/command/roles'
 import { type Consequence, heaviestFirst, type Plan } from '@hivemind/contracts'
 import type { Traits } from '../../releases/consequences/other-project.ts'
-import { lossesOfOldPlan } from './compat.ts'
+import { lossesOfOldPlan } from './previous.ts'
 import { askDeployer } from './requests.ts'
 
 export interface Consent {
@@ -51,7 +51,7 @@ export async function acceptedPlan<Answer extends Plan>(
   return plan
 }
 
-/** A line has the kind of its list if the client has added it, or if the deployer is of release 0.1.5 or older. */
+/** A line has the kind of its list if the client has added it. */
 const DEFAULT_KINDS = [
   ['losses', 'deletes'],
   ['announcements', 'unprotects'],

@@ -1,8 +1,7 @@
 /** Finds the streams that have the logs of an application: one for each node that has or had its replicas. */
 import { HivemindError } from '@hivemind/base'
-import type { Context } from '@hivemind/command'
+import { type Context, errorOf } from '@hivemind/command'
 import type { CaughtUp, LogLine, LogPlaces, LogRequest } from '@hivemind/contracts'
-import { replicaSources } from './compat.ts'
 import { askDeployer, rowsOf } from './requests.ts'
 
 export interface Query extends Omit<LogRequest, 'release'> {
@@ -19,16 +18,12 @@ export interface Source {
 
 export async function findSources(context: Context, query: Query): Promise<readonly Source[]> {
   const { app: name, services, release, former, follow } = query
-  const places = await askDeployer<LogPlaces | null>(
-    context,
-    'app-logs',
-    { name, services, release },
-    { reads: true }
-  ).catch((error: unknown) => {
-    if (error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK') return null
-    throw error
-  })
-  if (places === null) return await replicaSources(context, query)
+  const input = { name, services, release }
+  const places = await askDeployer<LogPlaces | null>(context, 'app-logs', input, { reads: true })
+  if (places === null) {
+    const message = 'no hypervisor keeps logs; enable that role, or after an upgrade run: hivemind upgrade finish'
+    throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+  }
   const { nodes, selection } = places
   // If no replica exists, as between the runs of a job, show the lines of former replicas.
   const past = former || (!follow && !nodes.some(({ hasReplicas }) => hasReplicas)) ? { former: true } : undefined

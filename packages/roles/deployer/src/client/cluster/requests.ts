@@ -56,7 +56,7 @@ const LOGS = {
  * The last output of a replica that has failed. It is fetched from the replica's node, because the replicated log is
  * open to all viewers and so has no output. If it cannot be read, the result is empty.
  *
- * @param health - set for the output of the health check instead, which release 0.1.2 does not keep
+ * @param health - set for the output of the health check instead
  */
 export async function lastLinesOf(context: Context, replica: string, health?: true): Promise<readonly string[]> {
   const lines: string[] = []

@@ -8,8 +8,8 @@ import { requireAccepted } from '@hivemind/command/input'
 import { askWarnings } from '@hivemind/command/roles'
 import { listed, someOf } from '../../lists.ts'
 import { warningOf } from '../../warning-types.ts'
-import { requireScopedTokens } from './compat.ts'
 import { askDeployer } from './requests.ts'
+import { requireScopedTokens } from './stored.ts'
 
 interface Unlimited {
   readonly app: string
@@ -21,7 +21,7 @@ export async function checkScope(context: Context, { apps }: TokenScope): Promis
   await requireAccepted(context, await runcLosses(context))
   const ask = async <Item>(name: string): Promise<readonly Item[]> =>
     await askDeployer<readonly Item[]>(context, name, { apps }, { reads: true }).catch((error: unknown) => {
-      if (error instanceof HivemindError) return [] // The role is off, or of an earlier release.
+      if (error instanceof HivemindError) return [] // The role is off.
       throw error
     })
   const [unlimited, closed] = await Promise.all([ask<Unlimited>('app-unlimited'), ask<string>('app-closed')])

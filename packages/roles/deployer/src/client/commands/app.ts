@@ -18,7 +18,6 @@ import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOpti
 import { withRetries } from '@hivemind/command/roles'
 import { type AppStatus, DEPLOYER, type Plan } from '@hivemind/contracts'
 import { announcePlan, sendAnnounced } from '../cluster/announcements.ts'
-import { explainOldDeployer } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { type FollowOptions, followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 
@@ -67,7 +66,7 @@ export const appStop = defineCommand({
   examples: ['hivemind app stop shop', 'hivemind app stop shop worker'],
   operands: [NAME, { name: 'SERVICE', about: 'Services to stop; by default all.', optional: true, many: true }],
   run: async ({ operands: [name, ...services], options }, context) =>
-    await order(context, 'app-stop', { name, services }, options).catch(explainOldDeployer)
+    await order(context, 'app-stop', { name, services }, options)
 })
 
 export const appStart = defineCommand({
@@ -81,7 +80,7 @@ export const appStart = defineCommand({
     force: { kind: 'flag', about: 'Start even if a copy into a volume is incomplete or has no snapshot yet.' }
   },
   run: async ({ operands: [name, ...services], options }, context) =>
-    await order(context, 'app-start', { name, services, force: options.force }, options).catch(explainOldDeployer)
+    await order(context, 'app-start', { name, services, force: options.force }, options)
 })
 
 export const appRestart = defineCommand({

@@ -17,7 +17,6 @@ import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin
 import { traitsOf } from '../../releases/consequences/other-project.ts'
 import { acceptedPlan, announcePlan, type Trial, tryOrder } from '../cluster/announcements.ts'
 import { backupWarnings } from '../cluster/backup-warnings.ts'
-import { askToApply, fitPrograms, revealedByOldPlan } from '../cluster/compat.ts'
 import {
   enableLine,
   enableRoles,
@@ -26,7 +25,9 @@ import {
   isForHttps,
   type NeededRole
 } from '../cluster/needed-roles.ts'
+import { askToApply, revealedByOldPlan } from '../cluster/previous.ts'
 import { NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
+import { fitPrograms } from '../cluster/stored.ts'
 import { withTemplates } from '../cluster/stored-variables.ts'
 import { BUILDERS, installedBuilders } from '../images/builder-choice.ts'
 import { findImages, pullOption } from '../images/project-images.ts'

@@ -17,8 +17,8 @@ import {
   sendFiles
 } from '@hivemind/system/copy'
 import type { Tunnel } from '@hivemind/system/tunnel'
-import { declinesKey, explainOldDeployer, isUpgraded, lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
+import { isUpgraded } from '../cluster/stored.ts'
 import { showCopied } from '../copy-result.ts'
 import { expectOneTarget, filesAt, identifySource, reviewSource, showSource } from '../copy-source.ts'
 import { awaitRunEnd, inContainer } from './run.ts'
@@ -42,7 +42,7 @@ interface Place extends Readonly<Record<'on' | 'vm' | 'replica', string>> {
 interface Manner {
   readonly followsLink: boolean
   readonly keepsOwners: boolean
-  /** These are undefined instead of false, because older nodes decline the keys. */
+  /** These are undefined instead of false, as the request has them. */
   readonly exact: true | undefined
   readonly deletes: true | undefined
 }
@@ -124,10 +124,6 @@ export const appCopy = defineCommand({
       return flaws.length === 0 ? code : EXIT.partial
     } catch (error) {
       throwIfInterrupted(context.io.stop, 'Existing files were replaced only by complete copies.')
-      if (lacksTunnelAsk(error))
-        throw new HivemindError(errorOf('HIVE_CLI_ROLE', '"app cp" needs release 0.1.4 on the nodes'))
-      if (declinesKey(error, 'archive'))
-        throw new HivemindError(errorOf('HIVE_CLI_ROLE', "--archive needs release 0.1.5 on the replica's node"))
       if (error instanceof HivemindError) throw error
       throw copyError(source, error)
     }
@@ -139,7 +135,7 @@ const BAD_SOURCE = { changed: 'no', retry: 'no', hint: 'Correct the source, and 
 const copyError = (source: string, error: unknown, details?: typeof BAD_SOURCE): HivemindError =>
   new HivemindError(errorOf('HIVE_CLI_COPY', `cannot copy ${source}: ${(error as Error).message}`, details))
 
-/** @throws {HivemindError} HIVE_CLI_REFUSED for `--delete`, while a node of release 0.1.5 may be in the cluster */
+/** @throws {HivemindError} HIVE_CLI_REFUSED for `--delete`, while the log has the manifests of 0.1.5 */
 async function isExactCopyPossible(context: Context, deletes: boolean): Promise<true | undefined> {
   if (await isUpgraded(await context.client(), EXACT_COPIES)) return true
   const advice = 'upgrade all nodes, and run: hivemind upgrade finish'
@@ -172,7 +168,7 @@ async function atService<Result>(
       : { path: source }
   const namesSource = direction === 'in' && (await isUpgraded(await context.client(), EXACT_COPIES))
   const input = { name, service, ...target, ...(namesSource && { sourcePath: showSource(source) }) }
-  const run = await askDeployer<OrderedRun>(context, 'app-copy', input).catch(explainOldDeployer)
+  const run = await askDeployer<OrderedRun>(context, 'app-copy', input)
   try {
     return await inContainer(context, name, run, async guest => await use({ ...run, ...guest }))
   } finally {

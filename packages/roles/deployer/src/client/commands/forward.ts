@@ -6,12 +6,11 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
-import { type Context, defineCommand, errorOf, usageError } from '@hivemind/command'
+import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { printable } from '@hivemind/command/output'
 import { openTunnel } from '@hivemind/command/roles'
 import { DEPLOYER } from '@hivemind/contracts'
 import type { Tunnel } from '@hivemind/system/tunnel'
-import { lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer } from '../cluster/requests.ts'
 
 const LOOPBACK = '127.0.0.1'
@@ -82,8 +81,6 @@ async function probe(context: Context, target: Target): Promise<void> {
     await (await connect(context, target, true)).result
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    if (lacksTunnelAsk(error))
-      throw new HivemindError(errorOf('HIVE_CLI_ROLE', '"app forward" needs release 0.1.4 on the nodes'))
     throw new HivemindError({ ...error.details, changed: 'no' }, { cause: error })
   }
 }

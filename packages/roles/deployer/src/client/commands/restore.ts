@@ -33,7 +33,6 @@ import {
 import { formatSize } from '@hivemind/system'
 import { warningOf } from '../../warning-types.ts'
 import { acceptedPlan, announcePlan, tryOrder } from '../cluster/announcements.ts'
-import { explainOldDeployer } from '../cluster/compat.ts'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { failingDependents, planText } from '../rollout/result.ts'
@@ -142,7 +141,7 @@ export const appRestore = defineCommand({
     const { output } = context
     if ((options.path ?? options.to) !== undefined) return await restoreFiles(context, name, options, at)
     const send = async (terms: AskOptions): Promise<RestorePlan> =>
-      await askDeployer<RestorePlan>(context, ASK, { ...request, at }, terms).catch(explainOldDeployer)
+      await askDeployer<RestorePlan>(context, ASK, { ...request, at }, terms)
     const trial = await withRetries(context, 'No restore was ordered.', async () => await tryOrder(context, send))
     const { plan: planned, losses } = trial
     if (options['dry-run']) {

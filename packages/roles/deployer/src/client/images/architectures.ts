@@ -4,8 +4,8 @@ import { type Context, errorOf } from '@hivemind/command'
 import type { Project } from '@hivemind/compose'
 import { IMAGE_ARCHITECTURES, UNKNOWN_IMAGE } from '@hivemind/contracts'
 import type { ArchitectureChoices } from '../../releases/architectures.ts'
-import { isUpgraded } from '../cluster/compat.ts'
 import { askDeployer } from '../cluster/requests.ts'
+import { isUpgraded } from '../cluster/stored.ts'
 import { findImported, type PresentImages } from './cluster-images.ts'
 
 /** By the name of a service. */

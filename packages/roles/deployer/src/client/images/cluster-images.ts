@@ -8,7 +8,6 @@ import { crossChecked, isTransient, lastValue, sendCommand, withRetries } from '
 import type { OfferedFiles } from '@hivemind/command/uploads'
 import { architectureName, imageNameOf } from '@hivemind/contracts'
 import type { TokenScope } from '@hivemind/role'
-import { isForOtherProcessor } from '../cluster/compat.ts'
 import { NOT_ORDERED } from '../cluster/requests.ts'
 
 const IMAGE_FAILURES = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE']
@@ -98,10 +97,11 @@ export async function pullImage(
 /** A hypervisor's refusal names neither the service nor its image, so add them. Other errors stay as they are. */
 export function errorOfService(error: unknown, service: string, image: string): unknown {
   if (!(error instanceof HivemindError) || !IMAGE_FAILURES.includes(error.code)) return error
-  const hint = isForOtherProcessor(error)
-    ? 'Use an image for the nodes\' CPU architecture, shown by "hivemind node show NODE". To keep this image, add a ' +
-      'node with its architecture and set the service\'s "platform" to match.'
-    : error.hint
+  const hint =
+    error.details.issue?.field === 'architecture'
+      ? 'Use an image for the nodes\' CPU architecture, shown by "hivemind node show NODE". To keep this image, add a ' +
+        'node with its architecture and set the service\'s "platform" to match.'
+      : error.hint
   return new HivemindError({ ...error.details, message: `service ${service}, image ${image}: ${error.message}`, hint })
 }
 

@@ -16,8 +16,8 @@ import {
   needsAdmin,
   UNKNOWN_IMAGE
 } from '@hivemind/contracts'
-import { fitToCluster } from '../cluster/compat.ts'
 import { fetchStatus, NOT_ORDERED } from '../cluster/requests.ts'
+import { fitToCluster } from '../cluster/stored.ts'
 import { type Architectures, fetchArchitectures } from './architectures.ts'
 import { buildImage, saveImage } from './builder.ts'
 import { type Builder, chooseBuilder } from './builder-choice.ts'

@@ -113,7 +113,7 @@ function hasSurplus(name: string, { services, replicas }: AppStatus): boolean {
   return running.length > (services.find(({ service }) => service === name)?.wanted ?? 0)
 }
 
-/** Whether the shadow was clearly slower for some path. A deployer of 0.1.2 does not report that. */
+/** Whether the shadow was clearly slower for some path. */
 const isSlower = ({ shadows = [] }: RolloutResult): boolean =>
   shadows.some(({ slowerPaths = [] }) => slowerPaths.length > 0)
 

@@ -25,7 +25,6 @@ import {
   widerListLosses
 } from '@hivemind/contracts'
 import { coversApp, type Loss, type ResourceRow, type TokenScope } from '@hivemind/role'
-import { supportsRouteAccess } from '../../compat.ts'
 import { ACCESS_RECORD, type Release } from '../../kinds.ts'
 import { listed } from '../../lists.ts'
 import { lastingAccess } from '../../rollout/resources/access-records.ts'
@@ -35,6 +34,7 @@ import { isProbe } from '../../rollout/resources/takeover.ts'
 import { type NamedSpec, servicesOf } from '../../state/applications.ts'
 import { ingressesOf, sha256, TAGS, targetsOf } from '../../state/names.ts'
 import { listOf, Snapshot } from '../../state/snapshot.ts'
+import { supportsRouteAccess } from '../../stored.ts'
 import type { View } from '../../view.ts'
 
 /** @param routes - definitions; where there is none, the file tells */

@@ -15,11 +15,11 @@ import {
   writtenFilesLoss
 } from '@hivemind/contracts'
 import type { Loss } from '@hivemind/role'
-import { supportsKeptWrites } from '../../compat.ts'
 import type { Release } from '../../kinds.ts'
 import { type Application, servicesOf } from '../../state/applications.ts'
 import { sha256, volumeName, volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
+import { supportsKeptWrites } from '../../stored.ts'
 import { type Writer, writersOf } from '../../written-files/writers.ts'
 import type { DraftedService } from '../draft.ts'
 

@@ -9,12 +9,12 @@
 import { GUEST_KINDS, isOpenRun, REPLICA_DEFAULTS, type ServiceSpec, VOLUME_DRIVER } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
-import { isLegacySpec } from '../../compat.ts'
 import { listed } from '../../lists.ts'
 import type { NamedSpec } from '../../state/applications.ts'
 import { type Releases, runningReleases, type ScaledService } from '../../state/history.ts'
 import { volumeResource } from '../../state/names.ts'
 import { listOf, type Snapshot } from '../../state/snapshot.ts'
+import { isLegacySpec } from '../../stored.ts'
 
 const RESOURCES = { memoryMiB: 'memory', diskMiB: 'disk' } as const
 type Resource = keyof typeof RESOURCES

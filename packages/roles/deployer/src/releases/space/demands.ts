@@ -15,7 +15,6 @@ import {
 } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { isLegacySpec, supportsSharedDisks } from '../../compat.ts'
 import { firstDiskMiB, firstVolumeMiB } from '../../rollout/model/first-sizes.ts'
 import { diskReportOf } from '../../rollout/resources/restores.ts'
 import { isProtected } from '../../state/applications.ts'
@@ -25,6 +24,7 @@ import { nodesFor } from '../../state/free-memory.ts'
 import type { ScaledService } from '../../state/history.ts'
 import { volumeResource } from '../../state/names.ts'
 import { listOf, type Snapshot } from '../../state/snapshot.ts'
+import { isLegacySpec, supportsSharedDisks } from '../../stored.ts'
 
 /** The storage in which the deployer creates volumes and disks. */
 export const STORAGE = 'local'

@@ -7,13 +7,13 @@
 
 import type { ReplicaFields } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
-import { supportsTransientMemory } from '../../compat.ts'
 import { someOf } from '../../lists.ts'
 import { STOP_FIRST_ADVICE } from '../../rollout/model/memory.ts'
 import { freeMemoryOf } from '../../state/free-memory.ts'
 import type { ScaledService } from '../../state/history.ts'
 import { originalOf, TAGS } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
+import { supportsTransientMemory } from '../../stored.ts'
 import { nodesOf, sum } from './demands.ts'
 import { sizeText } from './fit.ts'
 

@@ -80,7 +80,7 @@ export const LIMITS_MS = {
   wrongAnswer: 10_000,
   /** The tests of a replica whose peers have changed. Each time counts from the beginning of a round. */
   retest: {
-    /** How long the nodes may take to answer. Those of release 0.1.4 never do. */
+    /** How long the nodes may take to answer. */
     answer: 35_000,
     /** How long it may fail before its restart, if a peer has a new address. */
     newAddress: 3_000,

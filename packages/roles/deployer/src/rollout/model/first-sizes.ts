@@ -5,9 +5,9 @@
  * hypervisor can enlarge it in use. Elsewhere each step would restart its service.
  */
 import { GROWTH_FEATURES, PROTECTED_FIRST_MIB, REPLICA_DEFAULTS, type ServiceSpec } from '@hivemind/contracts'
-import { isLegacySpec } from '../../compat.ts'
 import { isProtected, type Protection } from '../../state/applications.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
+import { isLegacySpec } from '../../stored.ts'
 
 /** With its headroom, a protected volume takes as much of its node as a plain one. */
 const SMALL_MIB = { disk: 256, volume: 1_024, protectedVolume: PROTECTED_FIRST_MIB } as const

@@ -1,11 +1,11 @@
 /** Records the nodes on which services have data in host paths, and sends their new replicas there. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import { pathsOverlap } from '@hivemind/contracts'
-import { recordsHomes } from '../../compat.ts'
 import { type HomeNode, homeNodesOf, homesOf, nodesLeftIn, tiedPathsOf } from '../../host-paths/homes.ts'
 import { HOME, type Home } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import type { Replica } from '../../state/snapshot.ts'
+import { recordsHomes } from '../../stored.ts'
 import { change, create, type Planned, remove } from './operations.ts'
 import type { RolloutState } from './rollout-state.ts'
 

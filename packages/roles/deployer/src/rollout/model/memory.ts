@@ -7,9 +7,9 @@ import {
   memoryToEnter,
   type ReplicaFields
 } from '@hivemind/contracts'
-import { supportsMeasuredMemory, supportsPresentMemory } from '../../compat.ts'
 import { expectedUseMiB, freeMemoryOf, memoryOf } from '../../state/free-memory.ts'
 import type { Replica, Snapshot } from '../../state/snapshot.ts'
+import { supportsMeasuredMemory, supportsPresentMemory } from '../../stored.ts'
 import { change, type Operation } from './operations.ts'
 import type { RolloutState } from './rollout-state.ts'
 

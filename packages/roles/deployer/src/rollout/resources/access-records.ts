@@ -15,10 +15,10 @@ import {
   routeName
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { supportsRouteAccess, supportsRuleOwners } from '../../compat.ts'
 import { ACCESS_RECORD } from '../../kinds.ts'
 import type { Inventory } from '../../state/inventory.ts'
 import { sha256 } from '../../state/names.ts'
+import { supportsRouteAccess, supportsRuleOwners } from '../../stored.ts'
 import { change, create, type Operation, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { withoutSettings } from './route-settings.ts'

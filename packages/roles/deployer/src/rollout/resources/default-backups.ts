@@ -14,9 +14,9 @@ import {
   ownVolumeRow,
   termsOf
 } from '../../backups/default-schedule.ts'
-import { supportsKeptWrites } from '../../compat.ts'
 import { TAGS } from '../../state/names.ts'
 import type { Replica, Snapshot } from '../../state/snapshot.ts'
+import { supportsKeptWrites } from '../../stored.ts'
 import { type Clock, LIMITS_MS } from '../model/clock.ts'
 import { firstVolumeMiB } from '../model/first-sizes.ts'
 import { type Operation, patch } from '../model/operations.ts'

@@ -26,11 +26,11 @@ import {
   withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { asLastingList, supportsRouteAccess } from '../../compat.ts'
 import { ACCESS_RECORD, type Release } from '../../kinds.ts'
 import { type NamedSpec, ownRevisions, servicesOf } from '../../state/applications.ts'
 import { type Ingress, ingressesOf, sha256, TAGS, usersPrefix, usersSecretsOf } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
+import { asLastingList, supportsRouteAccess } from '../../stored.ts'
 import { lastingAccess, withoutPrivateList } from './access-records.ts'
 import { withoutSettings } from './route-settings.ts'
 

@@ -24,10 +24,10 @@ import {
   TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { supportsHolds, supportsRuleOwners } from '../../compat.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { groupName, ingressesOf, probeOf, TAGS, targetsOf } from '../../state/names.ts'
 import { listOf, type Replica } from '../../state/snapshot.ts'
+import { supportsHolds, supportsRuleOwners } from '../../stored.ts'
 import { LIMITS_MS } from '../model/clock.ts'
 import { change, create, type Operation, type Planned, remove } from '../model/operations.ts'
 import type { RolloutState, RouteOwner } from '../model/rollout-state.ts'

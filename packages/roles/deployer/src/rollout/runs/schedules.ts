@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type JobSchedule, SCHEDULED_JOBS_MAX } from '@hivemind/contracts'
 import { parseSchedule, Schedule } from '@hivemind/role/cron'
-import { jobOptionsProblem } from '../../compat.ts'
 import type { App } from '../../kinds.ts'
 import { ownValue, type ServiceVersion } from '../../state/applications.ts'
+import { jobOptionsProblem } from '../../stored.ts'
 import type { View } from '../../view.ts'
 
 /** The most due times that one pass counts. After a longer outage, the next passes count the rest. */

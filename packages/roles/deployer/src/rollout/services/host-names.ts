@@ -13,11 +13,11 @@ import {
   replacedIn
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { isLegacySpec } from '../../compat.ts'
 import { revisionName } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { sha256, TAGS, volumeResource } from '../../state/names.ts'
 import type { Replica } from '../../state/snapshot.ts'
+import { isLegacySpec } from '../../stored.ts'
 import { type Planned, patch } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { stopsFirst } from './volumes.ts'

@@ -6,14 +6,6 @@ import {
   replicaDefinition,
   startedReplica
 } from '@hivemind/contracts'
-import {
-  expectedMemoryField,
-  isLegacySpec,
-  supportsKeptWrites,
-  supportsMeasuredMemory,
-  supportsSharedDisks,
-  supportsTransientMemory
-} from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import { ownValue, type ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
@@ -21,6 +13,14 @@ import { expectedUseMiB } from '../../state/free-memory.ts'
 import { networkName, TAGS, volumeName } from '../../state/names.ts'
 import { isAdminOnly, isTrusted, labelOf, partsOf } from '../../state/ownership.ts'
 import type { Machine } from '../../state/snapshot.ts'
+import {
+  expectedMemoryField,
+  isLegacySpec,
+  supportsKeptWrites,
+  supportsMeasuredMemory,
+  supportsSharedDisks,
+  supportsTransientMemory
+} from '../../stored.ts'
 import { firstDiskMiB } from '../model/first-sizes.ts'
 import { requiredNodes } from '../model/homes.ts'
 import { type Cause, create, type Operation } from '../model/operations.ts'

@@ -6,9 +6,9 @@ import { lifeOf, owesBackups } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { isConverted } from '../../backups/coverage.ts'
 import { hasSchedule, ownVolumeRow } from '../../backups/default-schedule.ts'
-import { ordersSnapshots, snapshotsProblem } from '../../compat.ts'
 import { protectionOf, type ServiceVersion } from '../../state/applications.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
+import { ordersSnapshots, snapshotsProblem } from '../../stored.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
 /** Whether no release serves, as when an application is applied again on the volumes that it has left behind. */

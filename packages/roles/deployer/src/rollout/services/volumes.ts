@@ -16,10 +16,10 @@ import {
   stoppedReplica,
   volumeResourceName
 } from '@hivemind/contracts'
-import { supportsKeptWrites } from '../../compat.ts'
 import { needsConversion, type ServiceVersion, sharesNetwork } from '../../state/applications.ts'
 import { ingressesOf, TAGS, volumeResource } from '../../state/names.ts'
 import { listOf, type Replica } from '../../state/snapshot.ts'
+import { supportsKeptWrites } from '../../stored.ts'
 import { LIMITS_MS } from '../model/clock.ts'
 import { change, type Operation, type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'

@@ -18,11 +18,11 @@ import {
   volumeResourceName,
   whyRefused
 } from '@hivemind/contracts'
-import { snapshotsProblem } from '../../compat.ts'
 import { RELEASES_KEPT, releaseState } from '../../state/history.ts'
 import { TAGS } from '../../state/names.ts'
 import { isAdminOnly } from '../../state/ownership.ts'
 import type { RecordedSnapshot } from '../../state/snapshot.ts'
+import { snapshotsProblem } from '../../stored.ts'
 import { LIMITS_MS } from '../model/clock.ts'
 import { create, type Operation, type Planned, patch, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'

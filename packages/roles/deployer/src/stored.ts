@@ -1,8 +1,9 @@
 /**
- * What the deployer does only for older releases of hivemind. Pure.
+ * Reads the revisions and manifests that earlier releases have stored. Pure.
  *
  * A capability appears in the view once a role that performs it is enabled and `hivemind upgrade finish` has run. Until
- * then, nodes of release 0.1.2 may read the log, so nothing is written that they would misread.
+ * then the log has the manifests of an earlier release, of any age if all nodes were upgraded at once. Nothing is
+ * written that this release would misread.
  */
 
 import {
@@ -17,7 +18,6 @@ import {
   MEASURED_MEMORY,
   mountOptionsProblem,
   newResourceOptions,
-  type Plan,
   PRESENT_MEMORY,
   PRIVATE_PROGRAMS,
   PROTECTED_VOLUMES,
@@ -48,7 +48,7 @@ const capability =
   ({ capabilities }: Pick<View, 'capabilities'>): boolean =>
     capabilities?.includes(name) === true
 
-/** Release 0.1.2 knows neither `spec.runtime`, nor previews, deployer tokens and the logs of applications. */
+/** Release 0.1.2 knows neither `spec.runtime`, nor previews and deployer tokens. */
 export const supportsRuntimeOptions = capability(RUNTIME_OPTIONS)
 
 /** A balancer of release 0.1.2 would leave out a route that has the field `hold`. */
@@ -234,6 +234,3 @@ export const stopRefusals = (view: View): string[] =>
   supportsRouteAccess(view)
     ? []
     : ['release 0.1.4 cannot keep a service stopped; upgrade all nodes, and run: hivemind upgrade finish']
-
-/** In release 0.1.5, `app start` and `app restore --as` answer with this field even if it is empty. */
-export const withWarningsField = <Answer extends Plan>(plan: Answer): Answer => ({ warnings: [], ...plan })
