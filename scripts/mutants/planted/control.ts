@@ -164,7 +164,7 @@ export const CONTROL: readonly Mutant[] = [
   {
     id: 'control-writes-too-new',
     rows: ['RF28'],
-    file: 'compat.ts',
+    file: 'previous.ts',
     bug: 'an entry is written that plain members of an older release do not understand',
     text: '.filter(({ version }) => isOlder(version, since))',
     becomes: ".filter(({ version, wanted }) => wanted === 'voter' && isOlder(version, since))"
@@ -172,7 +172,7 @@ export const CONTROL: readonly Mutant[] = [
   {
     id: 'control-forgets-what-was-used',
     rows: ['RF28'],
-    file: 'compat.ts',
+    file: 'stored.ts',
     bug: 'a node joins that does not understand an entry of the log',
     text: '  [...releases.keys()].some(since => isOlder(version, since))',
     becomes: '  [...releases.keys()].some(since => isOlder(since, version))'

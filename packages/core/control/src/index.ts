@@ -31,18 +31,6 @@ export {
 export { checkDeclaredEvent } from './cluster/event-checks.ts'
 export { EVENT_NAME, eventIn } from './cluster/events.ts'
 export { lostMembers, nextLineage } from './cluster/recovery.ts'
-export {
-  checkUnderstood,
-  DISABLED_ROLES_SINCE,
-  everyoneRuns,
-  type HeldBack,
-  heldBack,
-  heldBackCapabilities,
-  isTooOld,
-  manifestsIn,
-  PROCESS_UPDATES_SINCE,
-  PRODUCERS_SINCE
-} from './compat.ts'
 export { NOT_RUN_NOTE, resolveJobTask } from './cron/jobs.ts'
 export { GRACE_MS, jitterOf, nextCronTick } from './cron/next-tick.ts'
 export { lastFinished, runsIn } from './cron/runs.ts'
@@ -73,6 +61,7 @@ export { awaitedRoles, isPreparing, PREPARATION_SINCE } from './members/setup.ts
 export { isShutOut, readmissionId, readmissionRequests } from './members/shut-out.ts'
 export { isLeaving, teardownFailures, type UnfinishedTeardown } from './members/teardown.ts'
 export { precheck } from './precheck.ts'
+export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, heldBackCapabilities } from './previous.ts'
 export { type PlannedProcess, planProcesses, portKey } from './processes/plan.ts'
 export {
   checkProcessRemoved,
@@ -143,6 +132,7 @@ export type * from './state.ts'
 export { isUnreachable } from './state.ts'
 export { recomputeHash, recordCount } from './state-hash.ts'
 export { step } from './step.ts'
+export { DISABLED_ROLES_SINCE, isTooOld, manifestsIn, PROCESS_UPDATES_SINCE, PRODUCERS_SINCE } from './stored.ts'
 export { beginsOnce, chooseTargets, isRepeatable, tickFollowsRole } from './tasks/failover.ts'
 export {
   blocksQueue,

@@ -20,7 +20,6 @@
  * for each command.
  */
 import { type ErrorDetails, LIMITS } from '@hivemind/base'
-import { PRODUCERS_SINCE } from './compat.ts'
 import type { Draft } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import {
@@ -36,6 +35,7 @@ import {
 } from './session-answers.ts'
 import type { Control, Session } from './state.ts'
 import { excludeAnswer, excludeFloor, includeAnswer, includeFloor, rowStartsOf } from './state-hash.ts'
+import { PRODUCERS_SINCE } from './stored.ts'
 
 /** How often old answers are dropped within `answersReach` entries. */
 const SWEEPS = 100

@@ -91,7 +91,7 @@ export interface Setting {
 export interface NeededRelease {
   /** Its version. */
   readonly id: string
-  /** What was used (compat.ts), and the first entry that did. */
+  /** What was used (stored.ts), and the first entry that did. */
   readonly addition: string
   readonly index: Index
 }

@@ -6,8 +6,9 @@
  */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
-import { ADDITIONS, type Addition, checkUnderstood, isTooOld } from '../src/compat.ts'
 import { type Control, exportState, heldBack, importState, precheck } from '../src/index.ts'
+import { checkUnderstood } from '../src/previous.ts'
+import { ADDITIONS, type Addition, isTooOld } from '../src/stored.ts'
 import { apply, asking, draftOf, founded } from './fixtures/entries.ts'
 
 const tagging: Addition = { name: 'tagging members', since: '0.1.9', isIn: ({ type }) => type === 'member-tagged' }

@@ -29,7 +29,7 @@ export function checkProducerToken(control: Control, entry: KnownEnvelope): Erro
   }
   const before = control.resources.get(id)
   const kept = (before && readAccessToken(before)?.events) ?? []
-  // Only a creation keeps older releases out of the cluster (compat.ts).
+  // Only a creation keeps older releases out of the cluster (stored.ts).
   if (before !== undefined && kept.length === 0)
     return errorOf('HIVE_FACT_MALFORMED', `the token ${before.name} cannot become a producer; create a new one`)
   const reserved = events.find(type => !kept.includes(type) && isForRoles(control, type))

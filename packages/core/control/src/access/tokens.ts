@@ -15,7 +15,7 @@ export const PERMISSIONS = ['viewer', 'operator', 'admin'] as const
 export type Permission = (typeof PERMISSIONS)[number]
 /**
  * A deployer may do only what its scope covers, and a producer only appends its events. Neither includes another
- * permission. Agents of 0.1.2 reject the token of a deployer, and agents of 0.1.7 that of a producer.
+ * permission.
  */
 export type TokenPermission = Permission | 'deployer' | 'producer'
 
@@ -35,7 +35,7 @@ export interface AccessToken {
   readonly owner: string
   /** Wall-clock milliseconds since 1970. */
   readonly expiresAt: number
-  /** Networks from where it is valid; absent for any. Agents of 0.1.0 do not know access tokens. */
+  /** Networks from where it is valid; absent for any. */
   readonly from?: readonly string[]
 }
 

@@ -24,7 +24,7 @@ type Declaring = Pick<RoleSpec, 'events'>
 type Removed = EntryBodies['event-type-removed']
 
 const VERSIONS_MAX = 16
-/** The first takeover is recorded as an addition (compat.ts), so that no older member can come back after it. */
+/** The first takeover is recorded as an addition (stored.ts), so that no older member can come back after it. */
 export const TAKEOVER_SINCE = '0.1.8'
 
 export const declaredBy = (spec: Declaring | undefined): readonly EventTypeSpec[] => spec?.events?.declares ?? []

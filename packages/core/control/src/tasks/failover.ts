@@ -4,8 +4,9 @@
  * Pure. An entry must apply as it did in the release that wrote it. So the state machine takes none of these decisions
  * by itself, and each reaches it as a field of an entry.
  */
-import { supportsTaskFailover } from '../compat.ts'
+
 import type { JobTask } from '../entries/cron.ts'
+import { supportsTaskFailover } from '../previous.ts'
 import { holdersOf } from '../roles/roles.ts'
 import type { Control, CronJob, Task } from '../state.ts'
 import type { TaskTables } from './queue-order.ts'

@@ -1,8 +1,8 @@
 /** Goal: a role with a selector runs on the members that have its tags now, and on no others. */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
-import { checkUnderstood } from '../../src/compat.ts'
 import { type Control, exportState, fenceOf, holdersOf, importState, type Member, type Role } from '../../src/index.ts'
+import { checkUnderstood } from '../../src/previous.ts'
 import { apply, enabling, founded } from '../fixtures/entries.ts'
 
 const a = nodeId('a')

@@ -1,8 +1,8 @@
 /** What a process keeps when it gets the current template of its role, and when that is refused. */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
-import { checkUnderstood } from '../../src/compat.ts'
 import { type Control, type Process, type ProcessTemplate, processesOf, templateStateOf } from '../../src/index.ts'
+import { checkUnderstood } from '../../src/previous.ts'
 import { apply, enabling, founded, template } from '../fixtures/entries.ts'
 
 const revisionOf = (control: Control): number => control.roles.get('web')?.revision ?? 0

@@ -1,17 +1,12 @@
 /**
- * What later releases added to the log, and since when: the leader writes it only when every member understands it.
- *
- * A member that does not know an entry type keeps the entry and counts it, so its state lacks the effect for good, also
- * after its upgrade, and differs from that of all others. That holds for plain members as for voters: they serve the
- * state to roles, and to nodes that join. So one member of an older release holds an addition back, reachable or not.
- *
- * Pure.
+ * What each release added to the log. The first use of an addition is recorded in the hashed state, so every row and
+ * every check here stays for good: without one, a backup counts as damaged and a joining node diverges. previous.ts
+ * holds an addition back until all members understand it. Pure.
  */
-import { type ErrorDetails, type Index, isOlder } from '@hivemind/base'
+import { type Index, isOlder } from '@hivemind/base'
 import { declaresRights } from './access/protected-kinds.ts'
 import { readAccessToken, TOKEN_KIND } from './access/tokens.ts'
 import type { Draft, EntryBodies, RoleSource, RoleSpec } from './entries/envelope.ts'
-import { errorOf } from './errors.ts'
 import { TAKEOVER_SINCE } from './events/declarations.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
 import { PREPARATION_SINCE } from './members/setup.ts'
@@ -22,8 +17,8 @@ import { changesSetting } from './settings.ts'
 import type { Control } from './state.ts'
 import { put } from './state-hash.ts'
 
-type Content = Pick<Draft, 'type' | 'body'>
-type Owners = Pick<Control, 'eventTypes' | 'roles'>
+export type Content = Pick<Draft, 'type' | 'body'>
+export type Owners = Pick<Control, 'eventTypes' | 'roles'>
 
 /** Whether an entry names an archive, which members of 0.1.0 do not understand. */
 function namesArchive({ type, body }: Content): boolean {
@@ -53,7 +48,7 @@ const concernsConsumers = (entry: Content): boolean =>
 /**
  * With these capabilities, shipped roles write fields that their earlier code refuses, misreads or leaves out of date.
  */
-const NEW_CAPABILITIES = [
+export const NEW_CAPABILITIES = [
   {
     name: 'recording who has set the access rules of a route',
     since: '0.1.6',
@@ -97,7 +92,7 @@ function concernsTaskFailover({ type, body }: Content): boolean {
   }
 }
 
-const TASK_FAILOVER: Addition = { name: 'the failover of tasks', since: '0.1.6', isIn: concernsTaskFailover }
+export const TASK_FAILOVER: Addition = { name: 'the failover of tasks', since: '0.1.6', isIn: concernsTaskFailover }
 
 /** Whether an entry concerns declared events, or enables a role that the SDK of 0.1.6 cannot run. */
 const concernsEventContracts = (entry: Content): boolean =>
@@ -179,7 +174,7 @@ export interface Addition {
   readonly isIn: (entry: Content, control: Owners) => boolean
 }
 
-/** Every addition since 0.1.0, in order. It stays here while clusters may have members of an older release. */
+/** Every addition since 0.1.0, in order. Never change, move or delete a row; stored.test.ts pins them. */
 export const ADDITIONS: readonly Addition[] = [
   { name: 'distributing the code of a role', since: '0.1.1', isIn: namesArchive },
   { name: 'feeds with a declared size', since: '0.1.1', isIn: declaresSize },
@@ -210,54 +205,10 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'the setup and teardown of nodes', since: PREPARATION_SINCE, isIn: concernsPreparation }
 ]
 
-/** An addition that is not written yet, and the names of the members that must be upgraded first. */
-export interface HeldBack {
-  readonly name: string
-  readonly since: string
-  readonly behind: readonly string[]
-}
-
-type Members = Pick<Control, 'members'>
-
-const namesBehind = ({ members }: Members, since: string): string[] =>
-  [...members.values()]
-    .filter(({ version }) => isOlder(version, since))
-    .map(({ name }) => name)
-    .sort()
-
-/** Whether no member runs an older release. */
-export const everyoneRuns = (control: Members, release: string): boolean => namesBehind(control, release).length === 0
-
-export const supportsTaskFailover = (control: Members): boolean => everyoneRuns(control, TASK_FAILOVER.since)
-
-/** The capabilities that a manifest must not have until every member is upgraded. */
-export const heldBackCapabilities = (control: Members): readonly string[] =>
-  NEW_CAPABILITIES.flatMap(({ since, capabilities }) => (everyoneRuns(control, since) ? [] : capabilities))
-
-export const heldBack = (control: Members, additions = ADDITIONS): readonly HeldBack[] =>
-  additions
-    .map(({ name, since }) => ({ name, since, behind: namesBehind(control, since) }))
-    .filter(({ behind }) => behind.length > 0)
-
-const NAMES_SHOWN = 5
-
-/** Leader: the error for an entry that some member would not understand. */
-export function checkUnderstood(control: Members & Owners, entry: Content, additions = ADDITIONS): ErrorDetails | null {
-  const [first] = heldBack(control, additionsIn(control, entry, additions))
-  if (first === undefined) return null
-  const { name, since, behind } = first
-  const more = behind.length > NAMES_SHOWN ? ` and ${behind.length - NAMES_SHOWN} more` : ''
-  const names = `${behind.slice(0, NAMES_SHOWN).join(', ')}${more}`
-  return errorOf(
-    'HIVE_UPGRADE_PENDING',
-    `${name} needs release ${since} on every node, and an older one runs on ${names}`
-  )
-}
-
 /**
  * What a role writes is inside another entry. Events, which most entries are, contain nothing that a node must know.
  */
-function additionsIn(control: Owners, entry: Content, additions: readonly Addition[]): readonly Addition[] {
+export function additionsIn(control: Owners, entry: Content, additions: readonly Addition[]): readonly Addition[] {
   if (entry.type === 'event-appended') return []
   const written = entry.type === 'role-wrote' ? (entry.body as { readonly fact: Content }).fact : entry
   return additions.filter(({ isIn }) => isIn(entry, control) || isIn(written, control))
