@@ -43,7 +43,7 @@ export type ProposeResult =
 
 export type Answer =
   | { readonly type: 'proposed'; readonly results: readonly ProposeResult[] }
-  /** `lastReadTicks`: the answer to `lastReadOf`. Leaders of 0.1.0 leave it out. */
+  /** `lastReadTicks`: the answer to `lastReadOf`. */
   | { readonly type: 'read-index'; readonly index: Index; readonly lastReadTicks?: number }
   | { readonly type: 'transferred'; readonly leader: NodeId }
   | { readonly type: 'admitted'; readonly reply: JoinReply }

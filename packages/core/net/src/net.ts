@@ -191,7 +191,7 @@ export interface Net {
    * Send a join request to the node at an address.
    *
    * @param frame - or a function that makes it for the node that answers there. Such a request is only sent to nodes
-   *   that check signatures; release 0.1.0 does not
+   *   that check signatures
    * @throws {HivemindError} HIVE_NET_UNREACHABLE, HIVE_NET_HANDSHAKE, HIVE_NET_REFUSED, HIVE_NET_TIMEOUT,
    *   HIVE_NET_ADDRESS, HIVE_NET_FRAME_SIZE
    */

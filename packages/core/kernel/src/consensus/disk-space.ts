@@ -4,7 +4,7 @@
  * revoke a token or remove a node. When the log has almost no room left, it also refuses what the cluster writes by
  * itself. The agent adds what only it can know, in agent/src/admission/reserves.ts.
  *
- * Pure. The fact is absent while there is space, and so a voter of 0.1.6 counts as having some.
+ * Pure. The fact is absent while there is space.
  */
 import type { ErrorDetails, NodeId } from '@hivemind/base'
 import {

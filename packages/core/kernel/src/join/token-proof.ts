@@ -2,7 +2,7 @@
  * Proofs of join tokens: a request is signed with the key of its token, for the member that the new node asks.
  *
  * Pure. The log shows the public key to all members, so without the signature each of them could let nodes join. The
- * member that was asked checks it, because a leader of release 0.1.0 does not, and the leader again.
+ * member that was asked checks it, and the leader checks it again.
  */
 import { type ErrorDetails, isSignedToken, type NodeId } from '@hivemind/base'
 import { errorFromCode, type TokenProof } from '@hivemind/control'

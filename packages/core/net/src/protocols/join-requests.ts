@@ -13,7 +13,7 @@ import type { JoinFrame, JoinResponse, NetEvents } from '../net.ts'
 import { firstFrame, protocolName, sendOn } from '../streams.ts'
 
 export const JOIN = 'join'
-/** For requests that are signed with the key of a join token. Nodes of release 0.1.0 cannot check them. */
+/** For requests that are signed with the key of a join token. */
 export const SIGNED_JOIN = 'signed-join'
 
 /** Answers join requests. */
