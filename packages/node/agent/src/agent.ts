@@ -14,7 +14,6 @@ import { ReachabilityCheck } from './addresses/reachability.ts'
 import { Broadcasts } from './calls/broadcasts.ts'
 import { unknownCall } from './calls/dispatcher.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
-import { problemsForCaller } from './compat.ts'
 import { DiskStamp } from './copies/disk-stamp.ts'
 import { StartCheck } from './copies/start-check.ts'
 import { CronLoader } from './cron/loader.ts'
@@ -264,7 +263,7 @@ export class Agent {
         'last-words': (text, from) => this.#lastWords.hear(text, from),
         time: kind => timeOf(runtime.wallClock, kind),
         usage: count => this.#usage.latest(count),
-        problems: async input => problemsForCaller(await this.#monitor.knownProblems(), input),
+        problems: async () => await this.#monitor.knownProblems(),
         metrics: async () => await (await import('./status/metrics.ts')).exposition(source)
       },
       this.#secrets.audit

@@ -11,7 +11,7 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import { addressesOf, clusterStatus, type Input, type Kernel } from '@hivemind/kernel'
 import { type Net, type PeerStatus, splitAddress } from '@hivemind/net'
 import type { PeerCalls } from '../calls/peer-calls.ts'
-import { type Input as CallInput, type CallName, type Handlers, knowsCall, type Output } from '../calls/table.ts'
+import { type Input as CallInput, type CallName, type Handlers, type Output } from '../calls/table.ts'
 import type { Logger } from '../os/logging.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import { decodeNatTable, encodeNatTable, hiddenNodes, mayBeTranslated, type NatTable, NO_NAT } from './nat-table.ts'
@@ -113,7 +113,7 @@ export class NatDiscovery {
     if (!mayBeTranslated(this.#table.get(self) ?? '', listen)) this.#record(self, undefined)
     if (this.#ofKernel !== this.#table) runtime.feed({ type: 'behind-nat', members: [...this.#table.keys()] })
     this.#ofKernel = this.#table
-    const peers = net.peers().filter(({ id, connected }) => connected && knowsCall(control, id, 'nat-changed'))
+    const peers = net.peers().filter(({ id, connected }) => connected && control.members.has(id))
     await Promise.all(peers.map(peer => this.#check(peer)))
     const outdated = peers.filter(({ id }) => (this.#fetchedBy.get(id) ?? EMPTY) !== this.#text)
     await Promise.all(
@@ -187,7 +187,7 @@ export class NatDiscovery {
   /** One at a time, so that no older answer replaces a newer one. @returns whether the leader has sent its table */
   #fetch(leader: NodeId): Promise<boolean> {
     const fetched = this.#fetching.then(async () => {
-      if (!knowsCall(this.#options.kernel.control, leader, 'nat-table')) return false
+      if (!this.#options.kernel.control.members.has(leader)) return false
       const text = await this.#ask(leader, 'nat-table', null)
       if (text === null) return false
       this.#source = leader

@@ -5,7 +5,7 @@ import { type Draft, type EntryBodies, errorFromCode, validate } from '@hivemind
 import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
 import { encodeEnvelope } from '@hivemind/wire'
 
-/** The actor and the reason for the entries of a request. Agents of 0.1.1 name no actor. */
+/** The actor and the reason for the entries of a request. */
 export interface ChangeNote {
   readonly actor?: string | undefined
   readonly reason: string

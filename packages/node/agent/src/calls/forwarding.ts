@@ -6,17 +6,13 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import { isAdmitted } from './callers.ts'
-import { knowsCall } from './table.ts'
 
 export type Membership = Readonly<Pick<Kernel, 'self' | 'control' | 'open' | 'conditions'>>
 
 /** The voters that could pass on a call to a member; none if it is connected. */
 export function forwardersTo({ control, open, conditions }: Membership, to: NodeId): readonly NodeId[] {
   if (open.has(to) || !isAdmitted(control, to) || isUnreachable(control, to)) return []
-  if (!knowsCall(control, to, 'forwarded')) return []
-  return control.voters.filter(
-    id => open.has(id) && knowsCall(control, id, 'forward') && (conditions.get(id)?.condition ?? 'alive') === 'alive'
-  )
+  return control.voters.filter(id => open.has(id) && (conditions.get(id)?.condition ?? 'alive') === 'alive')
 }
 
 /** Whether this node passes on calls and tunnels to a member. It never dials for another node. */

@@ -10,8 +10,8 @@ import {
   type RoleCommands,
   type RouteName
 } from '@hivemind/api'
-import { HivemindError, type Index, isOlder, LIMITS, type NodeId, type Ticks } from '@hivemind/base'
-import { type Authority, type Control, shape } from '@hivemind/control'
+import { HivemindError, type Index, LIMITS, type NodeId, type Ticks } from '@hivemind/base'
+import { type Authority, shape } from '@hivemind/control'
 import type { Asker, ClusterProblem, LogPosition } from '@hivemind/role/protocol'
 import type { CallMessage } from '@hivemind/wire'
 import { type CallAudit, debugChange, roleRestart, secretError, secretUse } from '../audit/audited-calls.ts'
@@ -38,10 +38,6 @@ export interface Call {
   /** Whether it may pass through a voter. Secrets, their keys, tokens and the code of roles must not. */
   readonly forwardable?: true | ((input: unknown) => boolean)
   readonly audit?: CallAudit
-  /** The first release that answers it, if a caller needs to know. */
-  readonly since?: string
-  /** What users are told about an older agent. */
-  readonly unsupported?: string
 }
 
 /** One answer; or a stream of values, which begins with an empty list. `written` is the last write so far. */
@@ -132,7 +128,6 @@ const wrapping = record({ node: string, name: string, input: unknown })
 const WRAPPED = {
   ...ENDLESS,
   output: unknown,
-  since: '0.1.5',
   invalid: badRequest('this call cannot be forwarded by a voter'),
   input: check<CallMessage & { readonly node: NodeId }>(
     'a forwardable call',
@@ -140,7 +135,6 @@ const WRAPPED = {
   )
 } as const
 
-/** Agents of 0.1.1 name no actor. */
 const note = { actor: optional(string), reason: string }
 const keys = record({ keys: strings })
 /** `index` is what the caller has applied, so that the voter knows as much. */
@@ -158,8 +152,8 @@ export const CALLS = {
   'roll-call': { from: anyMember, input: ignored, output: flag, forwardable: true },
   'last-words': { from: admittedMember('say why it ends'), otherwise: true, input: string, output: flag },
   'has-address': { from: voter('ask for addresses'), otherwise: null, input: string, output: nullable(flag) },
-  'nat-changed': { from: voter('announce a table'), otherwise: false, input: ignored, output: flag, since: '0.1.5' },
-  'nat-table': { from: anyMember, input: ignored, output: nullable(string), since: '0.1.5' },
+  'nat-changed': { from: voter('announce a table'), otherwise: false, input: ignored, output: flag },
+  'nat-table': { from: anyMember, input: ignored, output: nullable(string) },
 
   // The API and the log
   'https-port': { from: anyMember, input: ignored, output: fields },
@@ -167,18 +161,16 @@ export const CALLS = {
   'log-status': {
     from: admittedMember('ask for the status of the log'),
     input: ignored,
-    output: logStatus,
-    since: '0.1.8'
+    output: logStatus
   },
   /** Every member has the names and hashes of all tokens in its log, so the answer tells it nothing new. */
   'token-authority': {
     from: anyMember,
     input: record({ name: string, hash: sha256 }),
     output: nullable(object<Authority>()),
-    forwardable: true,
-    since: '0.1.8'
+    forwardable: true
   },
-  /** The handler checks the token. Voters of 0.1.1 ignore `accept`, and collect a stream into one answer. */
+  /** The handler checks the token. */
   api: {
     from: anyMember,
     ...ENDLESS,
@@ -245,10 +237,9 @@ export const CALLS = {
 
   // Roles
   'role-ask': ROLE_ASK,
-  /** Agents of 0.1.1 would ignore a reason or a dry run and write, but they refuse a name that they do not know. */
-  'role-ask-with-terms': { ...ROLE_ASK, unsupported: 'knows neither --reason nor --dry-run' },
-  /** Agents of 0.1.2 would take a token with a scope for an operator's. */
-  'role-ask-with-scope': { ...ROLE_ASK, unsupported: 'does not know the permission deployer' },
+  /** Agents of 0.1.8 send an ask with a reason, a dry run or a scope under these names. */
+  'role-ask-with-terms': ROLE_ASK,
+  'role-ask-with-scope': ROLE_ASK,
   'role-commands': {
     from: anyMember,
     ...ROLE,
@@ -273,7 +264,6 @@ export const CALLS = {
   'role-backlogs': {
     from: anyMember,
     ...ROLE,
-    since: '0.1.8',
     input: record({
       role: string,
       holders: count,
@@ -298,7 +288,7 @@ export const CALLS = {
     input: record({ role: string, author: string, reason: optional(string) }),
     output: exactly(null)
   },
-  'node-progress': { from: anyMember, input: ignored, output: unknown, forwardable: true, since: '0.1.4' },
+  'node-progress': { from: anyMember, input: ignored, output: unknown, forwardable: true },
   /** The size of the archive comes first, and then its bytes in base64. */
   'role-code-read': {
     from: anyMember,
@@ -336,7 +326,7 @@ export const CALLS = {
       isNewKey: optional(flag)
     })
   },
-  /** Voters of 0.1.1 make their own key. `unreadable` secrets have lost theirs, and those `left` need the old one. */
+  /** `unreadable` secrets have lost theirs, and those `left` need the old one. */
   'secret-rotate': {
     ...SECRET_CHANGE,
     audit: secretUse('rotate'),
@@ -376,7 +366,7 @@ export const CALLS = {
       reason: optional(string)
     })
   },
-  'secret-keys': { from: keyHolder, input: record({ ids: strings }), output: keys, since: '0.1.1' },
+  'secret-keys': { from: keyHolder, input: record({ ids: strings }), output: keys },
   /** A former voter hands its keys back, so the handler checks the keys against the state. */
   'secret-keys-take': { from: anyMember, input: keys, output: record({}) }
 } as const satisfies Record<string, Call>
@@ -404,7 +394,3 @@ export function isForwardable({ name, input }: CallMessage): boolean {
   const forwardable = isCallName(name) && callNamed(name).forwardable
   return typeof forwardable === 'function' ? forwardable(input) : forwardable === true
 }
-
-/** Whether the release of a member has a call. */
-export const knowsCall = ({ members }: Pick<Control, 'members'>, id: NodeId, name: CallName): boolean =>
-  !isOlder(members.get(id)?.version ?? '0.1.0', callNamed(name).since ?? '0.1.0')

@@ -104,7 +104,7 @@ export class StartCheck {
       const { from, reply } = await net.requestJoin(
         address,
         peer => {
-          isOriginal = peer === self // The handshake is proof enough. Release 0.1.3 does not understand the question.
+          isOriginal = peer === self // The handshake is proof enough.
           return question
         },
         VOTER_MS

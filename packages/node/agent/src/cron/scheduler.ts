@@ -12,8 +12,8 @@ import { type Control, type CronBodies, type CronJob, nextCronTick, runsIn, tick
 import type { Answer, Request } from '@hivemind/kernel'
 import { hasChangedDays, parseSchedule, type Schedule, timesBetween } from '@hivemind/role/cron'
 import { draftOf } from '../calls/drafts.ts'
-import { CHANGED_DAYS_WARNING } from '../compat.ts'
 import type { Logger } from '../os/logging.ts'
+import { CHANGED_DAYS_WARNING } from '../stored.ts'
 
 interface SchedulerOptions {
   readonly control: () => Pick<Control, 'jobs' | 'tasks' | 'roles' | 'members'>

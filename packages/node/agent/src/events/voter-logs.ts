@@ -8,7 +8,6 @@ import { isUnreachable } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { Input } from '../calls/table.ts'
-import { lacksCall } from '../compat.ts'
 import { type OutcomeRecord, type Outcomes, readOutcomes } from '../history/outcome-record.ts'
 import { type Place, readPosition } from '../history/position.ts'
 import type { EventBatch, EventQuery, LocalEvents, LoggedEvent } from './local-events.ts'
@@ -73,7 +72,7 @@ export class VoterLogs {
       try {
         yield read(await calls.ask(voter, 'log-history', input, AbortSignal.timeout(ANSWER_MS))) ?? 'silent'
       } catch (error) {
-        yield isCompacted(error) || lacksCall(error) ? 'lacks' : 'silent'
+        yield isCompacted(error) ? 'lacks' : 'silent'
       }
     }
   }

@@ -2,8 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { encodeJoinToken, tokenProof } from '@hivemind/api'
 import { type ClusterId, invariant, type NodeId, signedTokenId, type Tags, type WallMs } from '@hivemind/base'
-import type { Control, EntryBodies } from '@hivemind/control'
-import { supportsSignedTokens } from '../compat.ts'
+import type { EntryBodies } from '@hivemind/control'
 import { storedProof } from './token-signature.ts'
 
 type Fact = EntryBodies['token-created']
@@ -20,7 +19,6 @@ export interface NewJoinToken {
 }
 
 export function newJoinToken(
-  control: Pick<Control, 'members'>,
   rights: Pick<Fact, 'role' | 'uses' | 'voter'> & {
     readonly expiresAt: WallMs
     readonly tags?: Tags | undefined
@@ -28,9 +26,8 @@ export function newJoinToken(
   }
 ): NewJoinToken {
   const { tags, replaces, ...more } = rights
-  const set = tags !== undefined && supportsSignedTokens(control) ? { tags } : {}
-  const digits = randomBytes(5).toString('hex')
-  const id = supportsSignedTokens(control) ? signedTokenId(digits) : `t${digits}`
+  const set = tags !== undefined ? { tags } : {}
+  const id = signedTokenId(randomBytes(5).toString('hex'))
   const secret = randomBytes(32).toString('hex')
   return {
     fact: {

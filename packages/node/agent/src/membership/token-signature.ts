@@ -37,8 +37,8 @@ export const verifyRequest = (message: Request, from: NodeId, to: NodeId): boole
   verifyWith(Buffer.from(message.token.secretHash, 'hex'), signedBytes(message, from, to), message.token.signature)
 
 /**
- * Remove everything from a request that would let another node join, before the kernel and the log get it. A node of
- * release 0.1.0 sends its secret, so the receiver signs the request in its place.
+ * Remove everything from a request that would let another node join, before the kernel and the log get it. If a
+ * request has the secret of a signed token, the receiver signs it in the sender's place.
  */
 export function withoutSecret(message: JoinMessage, from: NodeId, to: NodeId): JoinMessage {
   if (message.type === 'hello' || message.token === null || message.token.signature !== undefined) return message

@@ -4,8 +4,8 @@
  * the answer is derived from the entries around the change.
  */
 import { type Control, presentSecretKey, unseenKeyClaim } from '@hivemind/control'
-import { wasMadeUnseen } from '../compat.ts'
 import type { HistorySource } from '../history/history.ts'
+import { wasMadeUnseen } from '../stored.ts'
 import type { Finding } from './finding.ts'
 import { finding } from './problem-types/index.ts'
 

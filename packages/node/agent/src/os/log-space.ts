@@ -7,18 +7,14 @@ import { statfs } from 'node:fs/promises'
 
 const KEPT = { bytesMax: 64 * 1024 * 1024, share: 1 / 8, inodes: 32 } as const
 
-/** With this factor, the whole reserve stays free. */
-export const WHOLE_RESERVE = 2
-
 /**
  * Whether a disk has less than that space. A file system without a fixed number of blocks or inodes reports none. Pure.
  *
  * @param bytes - what is about to be stored
- * @param factor - how many times the space must stay free
  */
-export function lacksLogSpace({ bavail, bsize, blocks, ffree, files }: StatsFs, bytes = 0, factor = 1): boolean {
-  const keptBytes = factor * Math.min(KEPT.bytesMax, KEPT.share * blocks * bsize)
-  return (blocks > 0 && bavail * bsize - bytes < keptBytes) || (files > 0 && ffree < factor * KEPT.inodes)
+export function lacksLogSpace({ bavail, bsize, blocks, ffree, files }: StatsFs, bytes = 0): boolean {
+  const keptBytes = Math.min(KEPT.bytesMax, KEPT.share * blocks * bsize)
+  return (blocks > 0 && bavail * bsize - bytes < keptBytes) || (files > 0 && ffree < KEPT.inodes)
 }
 
 /** Never rejects. */

@@ -8,7 +8,6 @@ export interface ProcessStatus {
   readonly version: number
   readonly pid: number | null
   readonly ends: number
-  /** Nodes before 0.1.5 do not count them. */
   readonly restarts?: number
   readonly problem: string
 }

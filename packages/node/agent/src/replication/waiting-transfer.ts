@@ -19,7 +19,7 @@ interface WaitingTransfer {
   readonly isWaiting: () => boolean
 }
 
-/** Never rejects. Without answers, as from a voter of 0.1.7, the kernel takes the voter for silent. */
+/** Never rejects. Without answers, the kernel takes the voter for silent. */
 export async function followStatus({ pull, from }: Effect & { type: 'pull' }, options: WaitingTransfer): Promise<void> {
   const { calls, feed, isWaiting } = options
   for (;;) {

@@ -19,7 +19,6 @@ import {
   parseProblems
 } from '@hivemind/role/protocol'
 import { draftOf } from '../calls/drafts.ts'
-import { lacksAdmission } from '../compat.ts'
 import { RunningTime } from '../os/time.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
@@ -235,7 +234,6 @@ async function askNode({ reach }: AdmissionOptions, role: string, node: NodeId, 
     for await (const { part = {} } of parts) return ADMISSION.answer.parse('answer' in part ? part.answer : null)
     return { state: 'silent', reason: 'no answer' }
   } catch (error) {
-    if (lacksAdmission(error)) return { state: 'admitted', reason: '' }
     return { state: 'silent', reason: `no answer: ${(error as Error).message}` }
   }
 }

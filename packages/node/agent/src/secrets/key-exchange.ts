@@ -4,15 +4,14 @@
  * A voter without a key asks the others. A node that does not vote any more gives its keys to the voters, and deletes
  * them as soon as a majority has them.
  *
- * The state names no key before the first secret, since that entry would keep nodes of 0.1.0 out. Until then, each
- * voter offers the key of `init` to every other one, or asks them for it. One side is enough, so it also reaches and
- * leaves voters of 0.1.1 and 0.1.2.
+ * The state names no key before the first secret. Until then, each voter offers the key of `init` to every other one,
+ * or asks them for it.
  */
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, isUnreachable, presentSecretKey } from '@hivemind/control'
 import { mayHoldKeys } from '../calls/callers.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
-import { type CallName, type Input, knowsCall, type Output } from '../calls/table.ts'
+import { type CallName, type Input, type Output } from '../calls/table.ts'
 import { errorOf } from '../errors.ts'
 import type { Logger } from '../os/logging.ts'
 import { createKey, keyId } from './cipher.ts'
@@ -94,12 +93,7 @@ export class KeyExchange {
     if (state.secretKeys.size > 0 || (hasKey && !state.voters.includes(self))) return []
     const future = hasKey ? state.learners : []
     return [...state.voters, ...future].filter(
-      id =>
-        id !== self &&
-        !this.#compared.has(id) &&
-        mayHoldKeys(state, id) &&
-        !isUnreachable(state, id) &&
-        knowsCall(state, id, 'secret-keys')
+      id => id !== self && !this.#compared.has(id) && mayHoldKeys(state, id) && !isUnreachable(state, id)
     )
   }
 

@@ -101,13 +101,8 @@ t.test('the receiver refuses an origin that is shut out, no member, or itself', 
   }
 })
 
-t.test('nothing passes through or to a node of 0.1.4', async t => {
+t.test('a call to a member that is not connected passes through a voter', async t => {
   t.strictSame(forwardersTo(b.kernel, c.id), [a.id])
-  for (const { id } of [a, c]) {
-    setMember(b, id, { version: '0.1.4' })
-    t.strictSame(forwardersTo(b.kernel, c.id), [])
-    setMember(b, id)
-  }
 })
 
 t.test('a tunnel reaches the role that has issued its ticket, over one hop', async t => {

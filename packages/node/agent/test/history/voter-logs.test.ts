@@ -30,9 +30,9 @@ t.test('an unreachable voter is silent without being asked, until it returns', a
   t.strictSame([await all(logs.starts('oldest')), asked], [['silent', 'lacks'], ['c']])
 })
 
-t.test('a voter without the call lacks the events, and one that fails or answers nonsense is silent', async t => {
+t.test('a voter that is starting, fails or answers nonsense is silent', async t => {
   const { logs } = makeLogs({ b: failure('HIVE_NET_UNSUPPORTED'), c: failure('HIVE_NET_REFUSED'), d: { index: 1 } })
-  t.strictSame(await all(logs.starts('first')), ['lacks', 'silent', 'silent'])
+  t.strictSame(await all(logs.starts('first')), ['silent', 'silent', 'silent'])
 })
 
 t.test('the next voter is asked only when the caller reads on', async t => {

@@ -1,7 +1,6 @@
 /** Goal: whoever receives a join request, or reads the log, can let no other node join with it. */
-import { decodeJoinToken, tokenProof } from '@hivemind/api'
+import { decodeJoinToken, proofHash, tokenProof } from '@hivemind/api'
 import { clusterId, nodeId, wallMs } from '@hivemind/base'
-import { type Control, start } from '@hivemind/control'
 import type { JoinRequestMessage } from '@hivemind/kernel'
 import { decodeJoin } from '@hivemind/wire'
 import t from 'tap'
@@ -12,8 +11,8 @@ const [NEW, PEER, OTHER] = ['12D3KooWnew', '12D3KooWpeer', '12D3KooWother'].map(
 const RIGHTS = { role: '', uses: 1, voter: true, expiresAt: wallMs(1) }
 
 /** A new token, and the request of a node that has it. */
-function tokenFor(control: Control) {
-  const { fact, text } = newJoinToken(control, RIGHTS)
+function tokenFor() {
+  const { fact, text } = newJoinToken(RIGHTS)
   const { id, secret } = decodeJoinToken(text({ cluster: { id: clusterId('c1') }, voters: [PEER] }))
   const claim = { id: NEW, name: 'n', addresses: ['127.0.0.1:1'], version: '0.1.1' }
   const message: JoinRequestMessage = {
@@ -33,7 +32,7 @@ function received(message: JoinRequestMessage, peer = PEER): JoinRequestMessage 
 }
 
 t.test('a request proves the token to one peer, for one node, without showing it', async t => {
-  const { fact, message, proof } = tokenFor(start())
+  const { fact, message, proof } = tokenFor()
   const request = received(message)
   t.equal(request.token?.secretHash, fact.secretHash, 'the log has the public key')
   t.notMatch(JSON.stringify(request), proof)
@@ -44,8 +43,8 @@ t.test('a request proves the token to one peer, for one node, without showing it
   t.notOk(verifyRequest({ ...request, token: { id: fact.id, secretHash: fact.secretHash } }, NEW, PEER))
 })
 
-t.test('a node of release 0.1.0 shows its proof, and the peer signs in its place', async t => {
-  const { fact, message, proof } = tokenFor(start())
+t.test('if a node shows its proof, the peer signs in its place', async t => {
+  const { fact, message, proof } = tokenFor()
   const request = withoutSecret(message, NEW, PEER) as JoinRequestMessage
   t.ok(verifyRequest(request, NEW, PEER))
   t.equal(request.token?.secretHash, fact.secretHash)
@@ -53,12 +52,9 @@ t.test('a node of release 0.1.0 shows its proof, and the peer signs in its place
   t.same(withoutSecret(signRequest(message, NEW, PEER), NEW, PEER), signRequest(message, NEW, PEER))
 })
 
-t.test('beside a member of release 0.1.0, tokens are made for that release', async t => {
-  const control = start()
-  const claim = { id: PEER, name: 'p', addresses: [], version: '0.1.0' }
-  control.members.set(PEER, { ...claim, wanted: 'voter' } as never)
-  const { fact, message, proof } = tokenFor(control)
-  t.match(fact.id, /^t/)
-  t.equal(received(message).token?.secretHash, proof)
-  t.equal((withoutSecret(message, NEW, PEER) as JoinRequestMessage).token?.secretHash, fact.secretHash)
+t.test('a token that release 0.1.0 has stored is shown to the peer, which passes on only its hash', async t => {
+  const { message, proof } = tokenFor()
+  const request = received({ ...message, token: { id: 't0123456789', secretHash: proof } })
+  t.equal(request.token?.secretHash, proof)
+  t.equal((withoutSecret(request, NEW, PEER) as JoinRequestMessage).token?.secretHash, proofHash(proof))
 })

@@ -34,7 +34,6 @@ for (const [title, ofA, ofB, b, expected] of [
   ['evidence that cannot be read is not complete', WORKS, { ...WORKS, isUnreadable: true }, {}, ['node/b']],
   ['a drained node owes nothing', WORKS, STARTS, { drainedIndex: 5 }, []],
   ['a holder that has not reported is missed', WORKS, null, {}, ['cluster']],
-  ['a node of 0.1.3 owes nothing', WORKS, null, { version: '0.1.3' }, []],
   ['an unreachable node has a problem of its own', WORKS, null, DOWN, []],
   ['one working balancer confirms a route', behind(9), WORKS, {}, []],
   ['a balancer that failed after it had a route confirms it', behind(9), behind(10), {}, []],

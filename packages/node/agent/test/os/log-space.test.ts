@@ -1,8 +1,7 @@
 /** What is stored outside the log stops at half of the reserve at which events stop. */
 import type { StatsFs } from 'node:fs'
 import t from 'tap'
-import { isNearlyFull } from '../../src/monitoring/host/space-watch.ts'
-import { lacksLogSpace, WHOLE_RESERVE } from '../../src/os/log-space.ts'
+import { lacksLogSpace } from '../../src/os/log-space.ts'
 
 const MIB = 1024 * 1024
 const disk = (sizeMiB: number, freeMiB: number, ffree = 1_000) =>
@@ -17,19 +16,4 @@ t.test('what is about to be stored counts as used', async t => {
 
 t.test('a file system that reports no size has room', async t => {
   t.equal(lacksLogSpace({ ...disk(0, 0, 0), files: 0 }, MIB), false)
-})
-
-t.test('the whole reserve ends where a disk is nearly full', async t => {
-  const disks = [
-    disk(10_000, 128),
-    disk(10_000, 127),
-    disk(160, 40),
-    disk(160, 39),
-    disk(160, 99, 64),
-    disk(160, 99, 63)
-  ]
-  t.strictSame(
-    disks.map(one => lacksLogSpace(one, 0, WHOLE_RESERVE)),
-    disks.map(isNearlyFull)
-  )
 })

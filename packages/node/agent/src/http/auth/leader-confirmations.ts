@@ -44,8 +44,6 @@ export class LeaderConfirmations {
     const answer = this.#calls
       .ask(leader.id, 'token-authority', { name, hash }, AbortSignal.timeout(AUTHORITY_MS))
       .catch((cause: unknown) => {
-        // The leader runs 0.1.7. This node's state is too old to tell that beforehand.
-        if (cause instanceof HivemindError && cause.code === 'HIVE_NET_UNSUPPORTED') return undefined
         const message = `this node is behind, and the leader ${leader.name} has not confirmed the token`
         throw new HivemindError(errorOf('HIVE_NODE_BEHIND', message), { cause })
       })

@@ -7,7 +7,6 @@ import { contract } from '@hivemind/api/contract'
 import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
 import { checkVoterOnly } from '@hivemind/control'
 import type { VoterAccess } from '../../calls/peer-calls.ts'
-import { answersForwardedReads } from '../../compat.ts'
 import type { Applied, LocalNode } from '../../status/local-node.ts'
 import type { Caller } from '../auth/authentication.ts'
 import type { DelegatedCall } from './delegation.ts'
@@ -61,8 +60,7 @@ export class ForwardedReads {
   ): Promise<Reply<Name> | null> {
     const control = this.#node.control()
     const { self } = this.#node.view()
-    if (id === self || caller === MEMBER || this.#calls === undefined || !answersForwardedReads(control, id))
-      return null
+    if (id === self || caller === MEMBER || this.#calls === undefined || !control.members.has(id)) return null
     requireRight(control, route, self)
     const call: DelegatedCall = { route, params, query, deadlineMs, token: '' }
     try {

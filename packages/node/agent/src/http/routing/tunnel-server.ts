@@ -13,7 +13,6 @@ import { HivemindError } from '@hivemind/base'
 import { SILENCE_MS, type TunnelOffer } from '@hivemind/system/tunnel'
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
 import { connectToRole, relay } from '../../calls/tunnel-relay.ts'
-import { explainRefusedTunnel } from '../../compat.ts'
 import { runInSlices } from '../../os/slices.ts'
 import { type Caller, claimantOf, hostOf, localTokenHolder } from '../auth/authentication.ts'
 import { findMember } from '../call/lookups.ts'
@@ -175,9 +174,7 @@ export class TunnelConnection {
     const id = findMember({ node }, name)?.id
     if (id === undefined) throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `this agent does not know ${name} yet`))
     if (id === node.view().self || peers === undefined) return connectToRole(ticket)
-    return await peers.calls.tunnel(claimantOf(this.#caller), id, ticket, signal).catch(error => {
-      throw explainRefusedTunnel(error, name)
-    })
+    return await peers.calls.tunnel(claimantOf(this.#caller), id, ticket, signal)
   }
 
   /** Record an error, and return what the client is told. */

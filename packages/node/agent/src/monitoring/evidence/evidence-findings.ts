@@ -5,7 +5,6 @@
 import type { NodeId } from '@hivemind/base'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import { type Control, fenceOf, holdersOf, isDraining, isUnreachable } from '@hivemind/control'
-import { knowsCall } from '../../calls/table.ts'
 import { wantedResources } from '../cluster-findings.ts'
 import type { Finding } from '../finding.ts'
 import { finding } from '../problem-types/index.ts'
@@ -26,8 +25,7 @@ export function evidenceFindings(control: Control, evidenceOf: EvidenceOf): read
   for (const { id, name } of control.members.values()) {
     if (isUnreachable(control, id) || isDraining(control, id)) continue
     const evidence = evidenceOf(id)
-    if (evidence === null && knowsCall(control, id, 'node-progress') && rolesHeldBy(control, id).length > 0)
-      silent.push(name)
+    if (evidence === null && rolesHeldBy(control, id).length > 0) silent.push(name)
     if (evidence !== null && evidence.waitsFor !== '') ofNodes.push(startingNode(name, evidence.waitsFor))
     if (evidence?.isUnreadable) ofNodes.push(unreadableNode(name))
   }

@@ -23,8 +23,7 @@ import {
 import { isAdminToken } from '../../calls/callers.ts'
 import { codeError } from '../../calls/role-errors.ts'
 import type { CallsNamed, Handlers } from '../../calls/table.ts'
-import { sharesCodeWithoutToken } from '../../compat.ts'
-import { lacksLogSpace, WHOLE_RESERVE } from '../../os/log-space.ts'
+import { lacksLogSpace } from '../../os/log-space.ts'
 import { CODE_DIRECTORY } from '../../processes/account.ts'
 import { ArchiveStore, type StoredArchive } from './archive-store.ts'
 import { type CodeServices, CodeTransfer, type Copy, type Reserve, shortHash } from './code-transfer.ts'
@@ -80,9 +79,8 @@ export class RoleCode {
   #reserveFor(member: NodeId, token = ''): Reserve {
     const control = this.#node.control()
     const denied = checkVoterOnly(control, member, 'have the voters keep the code of a role')
-    if (denied === null || isAdminToken(control, member, token, this.#node.now())) return this.#reserve
-    if (!sharesCodeWithoutToken(control, member)) throw new HivemindError(denied)
-    return (sha256, bytes) => this.#reserve(sha256, bytes, WHOLE_RESERVE) // Its caller may be no admin.
+    if (denied !== null && !isAdminToken(control, member, token, this.#node.now())) throw new HivemindError(denied)
+    return this.#reserve
   }
 
   usage(sha256: string): CodeUsage {
@@ -217,14 +215,14 @@ export class RoleCode {
    * @param factor - as for `lacksLogSpace`
    * @throws {HivemindError} HIVE_ROLE_CODE
    */
-  readonly #reserve = (sha256: string, bytes: number, factor?: number): void => {
+  readonly #reserve = (sha256: string, bytes: number): void => {
     if (bytes < 1 || bytes > LIMITS.codeArchiveBytesMax)
       throw codeError(`the archive has ${bytes} bytes, expected 1 to ${LIMITS.codeArchiveBytesMax}`)
     if (neededArchives(this.#node.control()).has(sha256)) return
     this.#unneededSince.delete(sha256) // A slow transfer must not expire.
     const since = (one: string): number => this.#unneededSince.get(one) ?? Infinity
     for (;;) {
-      const shortage = this.#shortage({ sha256, bytes }, factor)
+      const shortage = this.#shortage({ sha256, bytes })
       if (shortage === null) return
       const [oldest] = this.#unneeded()
         .filter(one => one !== sha256)
@@ -235,7 +233,7 @@ export class RoleCode {
   }
 
   /** Why an archive does not fit beside the others; null if it does. */
-  #shortage(archive: StoredArchive, factor: number | undefined): string | null {
+  #shortage(archive: StoredArchive): string | null {
     const { self, dataDirectory } = this.#node
     const others = this.#store.list().filter(({ sha256 }) => sha256 !== archive.sha256)
     const counted = [...others, archive].map(({ bytes }) => ({ bytes: Math.max(bytes, COUNTED_BYTES_MIN) }))
@@ -245,7 +243,7 @@ export class RoleCode {
         'disable other roles first'
       )
     const missing = Math.max(0, archive.bytes - this.#store.received(archive.sha256))
-    return lacksLogSpace(statfsSync(dataDirectory), missing, factor)
+    return lacksLogSpace(statfsSync(dataDirectory), missing)
       ? `${formatSize(missing)} more would leave too little space for the log on the disk of ${self.name}; free ` +
           'some space there'
       : null

@@ -3,7 +3,6 @@ import type { LaggingNode } from '@hivemind/api'
 import type { NodeId } from '@hivemind/base'
 import { type Control, fenceOf, isShutOut, isUnreachable } from '@hivemind/control'
 import type { ClusterProblem, FeedVersion, HeldRoleProgress, NodeProgress } from '@hivemind/role/protocol'
-import { knowsCall } from '../../calls/table.ts'
 
 /** Each costs a call, and on a node that does not vote also a connection. */
 const NODES_MAX = 64
@@ -18,7 +17,7 @@ export interface Goal {
 }
 
 export const isAwaited = (control: Readonly<Control>, node: NodeId): boolean =>
-  knowsCall(control, node, 'node-progress') && !isUnreachable(control, node) && !isShutOut(control, node)
+  control.members.has(node) && !isUnreachable(control, node) && !isShutOut(control, node)
 
 /** In a large cluster, these are this node, the voters, and the nodes with the most roles. */
 export function awaitedNodes(control: Readonly<Control>, self: NodeId): readonly NodeId[] {

@@ -13,7 +13,6 @@ import {
   protocolProblem,
   roleErrorOf
 } from '@hivemind/role/protocol'
-import { supportsInitialConfig } from '../../compat.ts'
 import { warningOf } from '../../warning-types.ts'
 import { withClosedEvents } from '../code/closed-events.ts'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
@@ -139,7 +138,7 @@ export class RoleInspection {
           process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`)
         }
       )
-      const proposed = { runsHere, present: this.#options.presentSettings(), ...this.#enabledRoles() }
+      const proposed = { runsHere, present: this.#options.presentSettings(), enabled: this.#enabledRoles() }
       process.send({ type: 'begin', path, strippedPath, self, config: { ...config }, proposed })
     })
     if (typeof hello === 'string')
@@ -152,10 +151,8 @@ export class RoleInspection {
     return hello
   }
 
-  #enabledRoles(): { readonly enabled: Record<string, Record<string, unknown>>; readonly isMixed: boolean } {
-    const control = this.#options.control()
-    const enabled = Object.fromEntries([...control.roles.values()].map(({ id, config }) => [id, { ...config }]))
-    return { enabled, isMixed: !supportsInitialConfig(control) }
+  #enabledRoles(): Record<string, Record<string, unknown>> {
+    return Object.fromEntries([...this.#options.control().roles.values()].map(({ id, config }) => [id, { ...config }]))
   }
 
   /** Read the manifest of an enabled role again. @throws {HivemindError} as `describe` */

@@ -34,7 +34,7 @@ export interface ConsumerStatus {
   readonly error: string
   /** Why its checkpoint has been unwritten for long; otherwise empty. */
   readonly checkpointError: string
-  /** What its store has lately been found to have lost. Absent if nothing, and before 0.1.7. */
+  /** What its store has lately been found to have lost. Absent if nothing. */
   readonly rewind?: string
   /** The entry after which `role seek --to next` goes on; null if there is nothing to skip. */
   readonly skipTo: number | null
@@ -53,7 +53,7 @@ export interface ConsumerStatus {
 export interface LocalRoleStatus {
   readonly state: 'starting' | 'working' | 'ready' | 'failing' | 'waiting' | 'suspended' | 'stopping' | 'refused'
   readonly pid: number | null
-  /** It has nothing to do, and so no process. Agents up to 0.1.2 do not send this. */
+  /** It has nothing to do, and so no process. */
   readonly asleep?: boolean
   readonly fence: Index | null
   /** Exits in a row, since its process last ran for a minute. */
@@ -64,13 +64,13 @@ export interface LocalRoleStatus {
   readonly reconciledIndex: number
   /** How long the present `reconcile` has been running; 0 for none. */
   readonly reconcilingMs: number
-  /** Its `reconcile` makes no progress. Agents up to 0.1.3 do not send this. */
+  /** Its `reconcile` makes no progress. */
   readonly stalled?: boolean
   /** The last thing that went wrong; empty when it works. */
   readonly problem: string
   readonly report: string
   readonly rssBytes: number
-  /** The revision of the role that its process runs. Agents of 0.1.1 send neither this nor the next two. */
+  /** The revision of the role that its process runs. */
   readonly revision?: number
   /** System packages that it needs and this node lacks. */
   readonly missingPackages?: readonly string[]

@@ -19,7 +19,6 @@ import { authorAt, callerIn } from '../../audit/actors.ts'
 import { invalidRequest } from '../../calls/role-errors.ts'
 import { ROLE_SHARES } from '../../calls/shares.ts'
 import type { AnswerPart, CallsNamed, Handlers, Input, Output, Values } from '../../calls/table.ts'
-import { impliedPermission, withoutNewCommands } from '../../compat.ts'
 import { parseFacts } from '../../facts/observations.ts'
 import type { ProgramOutput } from '../footprint/programs.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
@@ -92,7 +91,7 @@ function limitedAskHandler(options: RoleReachOptions): Handlers['role-ask'] {
 }
 
 /** Callers who want the commands of a role at the same time share one request, and so cannot fill its queue. */
-function commandsHandler({ roles, control }: RoleReachOptions): Handlers['role-commands'] {
+function commandsHandler({ roles }: RoleReachOptions): Handlers['role-commands'] {
   const pending = new Map<string, Promise<unknown>>()
   const list = async (role: string): Promise<unknown> =>
     await (await roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS)
@@ -102,7 +101,7 @@ function commandsHandler({ roles, control }: RoleReachOptions): Handlers['role-c
         role,
         list(role).finally(() => pending.delete(role))
       )
-    return withoutNewCommands(control().roles.get(role), (await pending.get(role)) as Output<'role-commands'>)
+    return (await pending.get(role)) as Output<'role-commands'>
   }
 }
 
@@ -286,6 +285,7 @@ function readAsker(given: unknown, writes: boolean): Asker {
     if (scope === null) throw invalidRequest()
     return { permission: named === 'deployer' ? named : 'viewer', scope }
   }
-  const permission = PERMISSIONS.find(one => one === named) ?? impliedPermission(writes)
+  // The asks of an agent itself name no permission.
+  const permission = PERMISSIONS.find(one => one === named) ?? (writes ? 'operator' : 'viewer')
   return { permission, isLocal: isLocal === true, isVoter: isVoter === true }
 }

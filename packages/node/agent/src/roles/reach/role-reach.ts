@@ -9,7 +9,7 @@ import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemin
 import { enableCommandOf } from '@hivemind/catalogue'
 import { type Control, fenceOf, grantsOf, isUnreachable, type Role, worksOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
-import { type AnswerPart, callNamed, type Input, type Output } from '../../calls/table.ts'
+import { type AnswerPart, type Input, type Output } from '../../calls/table.ts'
 import { shuffled } from '../../calls/voters.ts'
 import { claimantIn, type RoleCall, type RoleHandlers, type RoleReachOptions, roleCallHandlers } from './handlers.ts'
 
@@ -212,7 +212,7 @@ export class RoleReach {
         yield { node, part }
       }
     } catch (error) {
-      throw this.#explained(node, name, error)
+      throw this.#explained(node, error)
     } finally {
       clearTimeout(timer)
     }
@@ -240,16 +240,9 @@ export class RoleReach {
   }
 
   /** Translate a network error into one about the role and the node, which the caller understands. */
-  #explained(node: NodeId, call: RoleCall, error: unknown): unknown {
+  #explained(node: NodeId, error: unknown): unknown {
     if (!(error instanceof HivemindError) || !error.code.startsWith('HIVE_NET_')) return error
     const name = this.#nameOf(node)
-    if (error.code === 'HIVE_NET_UNSUPPORTED') {
-      const { version = '' } = this.#options.control().members.get(node) ?? {}
-      const message =
-        `${name} runs release ${version}, whose agent ` +
-        (callNamed(call).unsupported ?? 'answers only callers on its own node')
-      return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message), { cause: error })
-    }
     const { changed } = error.details
     const failure = changed === 'no' ? 'cannot be reached' : 'did not finish its answer'
     const message = `the agent of ${name} ${failure}: ${error.message}`

@@ -90,7 +90,7 @@ async function createToken(
   cause: string
 ): Promise<NewJoinToken> {
   const expiresAt = wallMs(options.now() + ttlMs)
-  const { fact, text } = newJoinToken(options.control(), { role: '', uses: 1, voter: false, expiresAt, tags })
+  const { fact, text } = newJoinToken({ role: '', uses: 1, voter: false, expiresAt, tags })
   await write(options, caller, { type: 'token-created', body: fact, reason: '', cause })
   const control = options.control()
   const peers = control.voters.flatMap(id => control.members.get(id)?.addresses ?? [])

@@ -60,6 +60,6 @@ t.test('a node that is current asks nobody', async t => {
   t.strictSame([(await read()).permission, asked], ['admin', []])
 })
 
-t.test('with a leader of 0.1.7, a node judges by its own state', async t => {
-  t.equal((await behindLeader(unknownCall('token-authority')).read()).permission, 'admin')
+t.test('a leader whose agent is still starting confirms no token', async t => {
+  await t.rejects(behindLeader(unknownCall('token-authority')).read(), { code: 'HIVE_NODE_BEHIND' })
 })

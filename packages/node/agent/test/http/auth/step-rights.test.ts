@@ -3,7 +3,6 @@ import { hivemind, step, type TokenScope } from '@hivemind/base'
 import { start } from '@hivemind/control'
 import type { Asker, ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
-import { problemsForCaller, WITH_STEPS } from '../../../src/compat.ts'
 import { ScopedView } from '../../../src/http/auth/scoped-view.ts'
 import { stepMarker } from '../../../src/http/auth/step-rights.ts'
 
@@ -61,11 +60,4 @@ t.test('a deployer does not get the steps of a remedy that is withheld', async t
   const shown = new ScopedView(scope, control).problems([declared])
   t.equal(shown.length, 1)
   t.notMatch(JSON.stringify(shown), /vault/)
-})
-
-t.test('a voter sends steps only to an agent that asks for them', async t => {
-  t.strictSame(
-    [WITH_STEPS, null].map(input => problemsForCaller([declared], input)),
-    [[declared], [plain]]
-  )
 })

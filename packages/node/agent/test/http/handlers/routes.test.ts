@@ -57,11 +57,6 @@ t.test('each route answers in the schema of the contract', async t => {
   )
 })
 
-t.test('no problem is muted while a voter runs an older release', async t => {
-  const { client } = await startServer(t)
-  await t.rejects(client.call('problem-mute', ARGS['problem-mute'] as never), { code: 'HIVE_UPGRADE_PENDING' })
-})
-
 t.test('the load of the control plane counts every reachable member at one voter', async t => {
   const { client, node } = await startServer(t)
   const [, b] = node.members

@@ -20,10 +20,10 @@ const ARCHIVE = Buffer.from('the code of a role')
 const SHA256 = createHash('sha256').update(ARCHIVE).digest('hex')
 
 /** Agents in one process: three voters and a plain member. `folder` has the archives of the first voter. */
-function agents(t: Test, version = '0.1.8') {
+function agents(t: Test) {
   const control = { ...start(), voters: VOTERS }
   for (const id of [...VOTERS, MEMBER])
-    control.members.set(id, { id, name: id, addresses: ['192.0.2.1:7400'], version } as never)
+    control.members.set(id, { id, name: id, addresses: ['192.0.2.1:7400'] } as never)
   control.settings.set('members.write', { id: 'members.write', value: 'own' } as never)
   const all = new Map<NodeId, RoleCode>()
   const directories: string[] = []
@@ -91,12 +91,6 @@ t.test('voters keep the archive of a plain member only with a valid token of an 
   }
   t.strictSame(readdirSync(folder), [])
   t.equal((await member.share(SHA256, 10_000, addToken('admin', { from: ['192.0.2.0/24'] }))).enough, true)
-})
-
-t.test('voters keep the archive of a member of 0.1.7, which sends no token', async t => {
-  const { member } = agents(t, '0.1.7')
-  await member.receive(SHA256, ARCHIVE.length, 0, ARCHIVE)
-  t.equal((await member.share(SHA256, 10_000)).enough, true)
 })
 
 for (const [count, bytes] of [

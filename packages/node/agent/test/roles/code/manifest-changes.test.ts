@@ -1,8 +1,8 @@
 /** A shipped role that the log has from an earlier release: its problem, and the error for a field that is new. */
 import { errorFromCode, type Role } from '@hivemind/control'
 import t from 'tap'
-import { forAllMembers } from '../../../src/compat.ts'
 import { mergeProblems, withOneUpgrade } from '../../../src/monitoring/merge.ts'
+import { forAllMembers } from '../../../src/previous.ts'
 import { explainError } from '../../../src/roles/code/manifest-changes.ts'
 import { upgradeFindings } from '../../../src/roles/role-reports.ts'
 import { VERSION } from '../../../src/version.ts'
@@ -64,34 +64,9 @@ t.test('only a field that a shipped role has gained is blamed on the upgrade', a
   t.equal(explained(TEAMS, { host: 'x', allow: [] }), error)
 })
 
-t.test('name servers are sent only records while a node of 0.1.1 is a member', async t => {
-  const spec = { performs: [], watches: { members: true, resources: ['dns-record', 'machine'] } }
-  const watched = (name: string, source: Role['source'], version: string): readonly string[] =>
-    forAllMembers(cluster(OURS, version), name, source, spec).watches.resources
-  t.same(watched('dns', { ...OURS, at: 'dns' }, '0.1.1'), ['dns-record'])
-  t.same(watched('dns', { ...OURS, at: 'dns' }, VERSION), spec.watches.resources)
-  t.same(watched('dns', TEAMS, '0.1.1'), spec.watches.resources)
-  t.same(watched('nginx', OURS, '0.1.1'), spec.watches.resources)
-})
-
-t.test('beside a node of 0.1.4, name servers are neither sent guests nor told to expect them', async t => {
-  const spec = { performs: ['dns.records/1', 'dns.logged-guests/1'], watches: { members: true, resources: ['vm'] } }
-  const { performs, watches } = forAllMembers(cluster(OURS, '0.1.4'), 'dns', { ...OURS, at: 'dns' }, spec)
-  t.strictSame([performs, watches.resources], [['dns.records/1'], ['dns-record', 'certificate', 'machine']])
-})
-
-t.test('beside a node of 0.1.5, ssh proxies are not sent the facts of name servers', async t => {
-  const spec = { performs: [], watches: { members: true, resources: [], feeds: ['ssh-users', 'ssh-sessions', 'dns'] } }
-  const watched = (version: string): readonly string[] =>
-    forAllMembers(cluster(OURS, version), 'ssh-proxy', { ...OURS, at: 'ssh-proxy' }, spec).watches.feeds
-  t.strictSame([watched('0.1.5'), watched(VERSION)], [['ssh-users', 'ssh-sessions'], spec.watches.feeds])
-})
-
-t.test('beside a node of 0.1.5, a shipped role lacks the capabilities that came with 0.1.6', async t => {
-  const performs = ['nginx.target-rule/1', 'nginx.admin-rules/1']
-  const spec = { performs, watches: { members: true, resources: [] } }
-  const performed = (version: string): readonly string[] =>
-    forAllMembers(cluster(OURS, version), 'nginx', OURS, spec).performs
-  t.strictSame(performed('0.1.5'), ['nginx.target-rule/1'])
+t.test('beside a node of 0.1.8, a role lacks the capabilities that came later', async t => {
+  const performs = ['hypervisor.long-arguments/1', 'hypervisor.kept-writes/1']
+  const performed = (version: string): readonly string[] => forAllMembers(cluster(OURS, version), { performs }).performs
+  t.strictSame(performed('0.1.8'), ['hypervisor.long-arguments/1'])
   t.strictSame(performed(VERSION), performs)
 })

@@ -28,7 +28,7 @@ export async function proposeEvents(
   const appliedBefore = call.node.readableIndex()
   const endMs = performance.now() + call.deadlineMs
   const results = await propose(call, drafts, () => call.batcher.append({ drafts, bytes, deadlineMs: call.deadlineMs }))
-  // A leader of 0.1.5 marks no repetition, but an entry that was here before the request must be one.
+  // An entry that was here before the request must be a repetition, even if the leader has not marked it.
   const isRepeated = (result: ProposeResult): result is Applied =>
     result.type === 'applied' && (result.repeated === true || result.index <= appliedBefore)
   if (!results.some(isRepeated)) return results

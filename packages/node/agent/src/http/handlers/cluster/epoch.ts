@@ -33,8 +33,8 @@ export const handlers: HandlersOf<'epoch'> = {
 }
 
 /**
- * Hold the roll call, once this node knows all members. It checks the entry itself, because a leader of 0.1.3 would
- * accept it as a plain bump.
+ * Hold the roll call, once this node knows all members. The entry is checked first, so that a bump that
+ * would be refused calls nobody.
  *
  * @throws {HivemindError} HIVE_WRITE_DENIED, HIVE_UPGRADE_PENDING, HIVE_EPOCH_MISMATCH
  */

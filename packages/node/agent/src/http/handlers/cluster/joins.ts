@@ -33,7 +33,7 @@ export const handlers: HandlersOf<'joins'> = {
   async 'join-token-create'(call) {
     const { role, uses, ttlMs, voter, tags, replaces, reason } = call.body
     const expiresAt = wallMs(call.node.now() + ttlMs)
-    const { fact, text } = newJoinToken(call.node.control(), { role, uses, voter, tags, replaces, expiresAt })
+    const { fact, text } = newJoinToken({ role, uses, voter, tags, replaces, expiresAt })
     const written = await proposeOne(call, draft(call, 'token-created', fact, { reason }))
     await waitForApplied(call, written.index)
     call.reply.header('cache-control', 'no-store')

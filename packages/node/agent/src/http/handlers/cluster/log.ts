@@ -231,7 +231,7 @@ async function startOf(
 }
 
 /**
- * An index names no history, so its loss shows only while the log is shorter. Clients of 0.1.5 resume with `from`. In a
+ * An index names no history, so its loss shows only while the log is shorter. Clients may resume with `from`. In a
  * cluster that was never restored or recovered, that may also name a future entry, and a reader needs no quorum.
  *
  * @param wasReceived - whether the client says that it has got this entry

@@ -3,7 +3,6 @@ import { hash } from 'node:crypto'
 import { type EndedProblem, errorOf, type Written } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Draft, MUTE_KIND } from '@hivemind/control'
-import { requireMuteSupport } from '../../../compat.ts'
 import { keyOf } from '../../../monitoring/finding.ts'
 import type { Mute } from '../../../monitoring/mutes.ts'
 import type { EndedEpisode } from '../../../monitoring/problem-history.ts'
@@ -32,7 +31,6 @@ export const handlers: HandlersOf<'problems'> = {
   },
 
   async 'problem-mute'(call) {
-    requireMuteSupport(call.node.view().members)
     const { role, type, object, forMs, reason } = call.body
     const { problems } = await call.node.monitor.problems(call.deadlineMs)
     const problem = problems.find(listed => keyOf(listed) === keyOf(call.body))

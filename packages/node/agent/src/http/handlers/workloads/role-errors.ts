@@ -51,7 +51,6 @@ export async function keptErrors(
   const reach = await call.node.roleReach()
   try {
     for await (const { part } of reach.askNode(node, 'role-messages', query, NODE_MS, call.stopping)) {
-      // A node of release 0.1.6 withholds nothing, and answers with messages that have no subject.
       const kept = KEPT_ERRORS.safeParse(part).data ?? []
       return new Map(kept.map(({ subject, text }) => [subject, text]))
     }

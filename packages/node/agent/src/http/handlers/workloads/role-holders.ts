@@ -3,7 +3,6 @@ import { errorOf, type Written } from '@hivemind/api'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { checkVoterOnly, errorFromCode, fenceOf, grantsOf, type Role } from '@hivemind/control'
 import { obstacleToHolding } from '@hivemind/kernel'
-import { explainRefusedMove } from '../../../compat.ts'
 import { type AnyCall, type Call, type HandlersOf, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
@@ -82,9 +81,7 @@ async function grant(call: Call<'role-move'>, role: Role, target: Named): Promis
   const isAdded = from === undefined && grantsOf(node.control(), name).length < holders
   const replaces = isAdded ? '' : (await chooseHolder(call, role, from, '--from')).id
   const entry = draft(call, 'role-granted', { role: name, member: target.id, replaces, after }, { reason })
-  return await proposeOne(call, entry).catch((error: unknown) => {
-    throw explainRefusedMove(error)
-  })
+  return await proposeOne(call, entry)
 }
 
 /** The holder that the caller names with an option, or else the only one. */

@@ -25,8 +25,8 @@ import {
   worksOn
 } from '@hivemind/control'
 import { revealedByRole } from '../../../admission/revealed-secrets.ts'
-import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
+import { forAllMembers } from '../../../previous.ts'
 import type { NextRole } from '../../../roles/code/consumer-changes.ts'
 import { entryTypeWarnings, eventLosses, eventWarnings } from '../../../roles/code/event-changes.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
@@ -110,7 +110,7 @@ export const handlers: HandlersOf<'roles'> = {
       const hint = `Correct the name in its code, or add it alongside ${role.id}: hivemind role enable SOURCE.`
       throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message, { hint }))
     }
-    const manifest = forAllMembers(call.node.control(), name, where, described)
+    const manifest = forAllMembers(call.node.control(), described)
     const wanted = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
     const fact = withoutEarlyEvents(call.node.control(), wanted, config === undefined)
     const { members, selector } = role
@@ -224,7 +224,7 @@ async function describe({ node }: Call<'role-enable'>, request: EnableRequest): 
     ...placement,
     ...(user === undefined ? {} : { user }),
     from: before?.revision ?? 0,
-    ...forAllMembers(node.control(), role, source, spec)
+    ...forAllMembers(node.control(), spec)
   })
   return { fact: withoutEarlyEvents(node.control(), fact, false), warnings, before }
 }
@@ -420,7 +420,7 @@ function roleOf({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role, 
 
 /**
  * Choose the members on which a role runs. A selector without names is stored, so that it also applies to later members
- * and tags. Together with names, or while an old member cannot store it, it is resolved to the present members.
+ * and tags. Together with names, it is resolved to the present members.
  */
 async function choosePlacement(
   call: AnyCall,
@@ -430,9 +430,9 @@ async function choosePlacement(
   for (const name of names) members.push((await memberNamed(call, name)).id)
   const selector = parseSelector(text)
   if (selector.length === 0) return { members: [...new Set(members)] }
-  if (names.length === 0 && supportsRoleSelectors(call.node.control())) return { members: [], selector: text.trim() }
+  if (names.length === 0) return { members: [], selector: text.trim() }
   const found = [...call.node.control().members.values()].filter(
-    ({ id, tags = {} }) => (members.length === 0 || members.includes(id)) && selects(selector, tags)
+    ({ id, tags = {} }) => members.includes(id) && selects(selector, tags)
   )
   if (found.length > 0) return { members: found.map(({ id }) => id) }
   throw new HivemindError(
