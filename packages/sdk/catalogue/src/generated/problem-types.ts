@@ -17,6 +17,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' service-down': {"about":["service"],"reporter":"voter"},
   ' events-refused': {"about":["cluster"],"reporter":"voter"},
   ' cluster-size': {"about":["cluster"],"reporter":"voter"},
+  ' node-too-old': {"about":["node"],"reporter":"voter"},
   ' many-join-tokens': {"about":["cluster"],"reporter":"voter"},
   ' rotation-unfinished': {"about":["secrets"],"reporter":"voter","adminOnly":true},
   ' role-reveals-secret': {"about":["role"],"reporter":"voter","impact":"aside"},
