@@ -13,7 +13,6 @@ import type { Metric, Problem } from '@hivemind/role'
 import { isOutOfSpace } from '@hivemind/system'
 import { clusterMetrics, clusterProblems } from './clusters/monitoring.ts'
 import { OtherClusters } from './clusters/other-clusters.ts'
-import { hasLegacyManifest, ROUTE_FORMAT } from './compat.ts'
 import { addressOf, portOf } from './config.ts'
 import { CachePurge, purgePatterns } from './control/cache-purge.ts'
 import { askGeneration } from './control/client.ts'
@@ -44,6 +43,7 @@ import { renderConfig, type Settings } from './nginx/config-text.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { startProgram } from './nginx/exits.ts'
 import { routesWithBodies } from './nginx/location.ts'
+import { ROUTE_FORMAT } from './previous.ts'
 import {
   costlyHashProblem,
   notAnsweringProblem,
@@ -65,6 +65,7 @@ import { BucketKeySender } from './secrets/bucket-keys.ts'
 import { Https } from './secrets/https.ts'
 import { findCostlyHashes, writeUserFiles } from './secrets/user-files.ts'
 import { BALANCER_TAG } from './selection/offers.ts'
+import { hasLegacyManifest } from './stored.ts'
 import type { InvalidRoute, ProxyContext, View } from './view.ts'
 
 /** The name of nginx among the `processes` of the role. */

@@ -1,7 +1,6 @@
 /** Checks a route or shadow that is written as a resource, and not by a command of this role. Pure. */
 import { ROUTE, routeNetworksFlaw, SHADOW } from '@hivemind/contracts'
 import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
-import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
 import type { GuardedView, TargetGuard } from './instances/target-guard.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
@@ -16,6 +15,7 @@ import {
   writeProblem
 } from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
+import { supportsAdminTargets } from './stored.ts'
 import type { View } from './view.ts'
 
 /** A client need not know these fields, so they keep their values if a write leaves them out. */

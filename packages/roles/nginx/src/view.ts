@@ -17,14 +17,6 @@ import {
   SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
-import {
-  hasLegacyManifest,
-  legacyBalancerIds,
-  pendingUpgrade,
-  supportsAdminRules,
-  supportsClosedServices,
-  supportsShadows
-} from './compat.ts'
 import type { Config } from './config.ts'
 import { clustersOf } from './routes/clusters.ts'
 import { admitsByName, inheritGroups, membersOf, targetPool } from './routes/groups.ts'
@@ -38,8 +30,15 @@ import { type Certificates, selectCertificates } from './selection/certificates.
 import { selectClosedServices } from './selection/closed-services.ts'
 import { isCpuWatched, leavingNodes, machinePools, scaledServices, spareNodes } from './selection/machines.ts'
 import { type SeparatedOffer, separatedOffers, withoutNamesakes } from './selection/nat.ts'
-import { type Offer, type OwnOffer, selectOffers } from './selection/offers.ts'
+import { type Offer, selectOffers } from './selection/offers.ts'
 import { type SelectedShadow, selectShadows } from './selection/shadows.ts'
+import {
+  hasLegacyManifest,
+  pendingUpgrade,
+  supportsAdminRules,
+  supportsClosedServices,
+  supportsShadows
+} from './stored.ts'
 
 const ADDRESS_IP = pickFields(ADDRESS, 'ip')
 
@@ -115,8 +114,8 @@ export interface View extends Certificates {
   readonly servers: Readonly<Record<string, readonly Server[]>>
   /** Reachable nodes whose services are not known yet, such as after a restart. */
   readonly unknownNodes: readonly string[]
-  /** The nodes that run the role, and whether they are known to run release 0.1.1. */
-  readonly balancers: ReadonlyArray<{ readonly name: string; readonly reachable: boolean; readonly isOld: boolean }>
+  /** The nodes that run the role. */
+  readonly balancers: ReadonlyArray<{ readonly name: string; readonly reachable: boolean }>
   /** Whether this node is drained, and other balancers have its clients. */
   readonly isRelieved?: true
   /** Whether this node is behind NAT, so that only the clients in its own network reach it. */
@@ -140,7 +139,7 @@ export interface View extends Certificates {
 
 export type ProxyContext = Context<Config, View>
 
-export function selectView(state: RoleState, config: LocalPaths & OwnOffer & Pick<Config, 'tcpPermitted'>): View {
+export function selectView(state: RoleState, config: LocalPaths & Pick<Config, 'tcpPermitted'>): View {
   const { routes, invalid, closed, unserved, unclaimed } = selectRoutes(state, config)
   const targetRule = {
     permitted: config.tcpPermitted,
@@ -148,10 +147,9 @@ export function selectView(state: RoleState, config: LocalPaths & OwnOffer & Pic
     services: selectClosedServices(state.resources),
     behind: pendingUpgrade(state)
   }
-  const all = selectOffers(state, config, targetRule)
+  const all = selectOffers(state, targetRule)
   const offers = all.filter(({ refusal }) => refusal === null || hasLegacyManifest(targetRule))
   const refused = all.filter(({ refusal }) => refusal !== null)
-  const legacyIds = legacyBalancerIds(state)
   const agents = selectAgents(state)
   return {
     routes,
@@ -183,7 +181,7 @@ export function selectView(state: RoleState, config: LocalPaths & OwnOffer & Pic
       .filter(({ at, name }) => at === null && agents[name]?.isReachable === true)
       .map(({ name }) => name)
       .sort(),
-    balancers: balancersOf(state).map(({ id, name, reachable }) => ({ name, reachable, isOld: legacyIds.has(id) })),
+    balancers: balancersOf(state).map(({ name, reachable }) => ({ name, reachable })),
     shadows: selectShadows(state, offers, ({ host, port, node }) => instanceAt(host, port, node)),
     canShadow: supportsShadows(state),
     canMarkRules: supportsAdminRules(state),

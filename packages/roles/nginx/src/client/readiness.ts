@@ -37,6 +37,6 @@ async function askReadiness(client: Client, on: string): Promise<string> {
     return reply.type === 'reply' ? (reply.reply.item.answer as { readonly obstacle: string }).obstacle : ''
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    return error.code === 'HIVE_ROLE_ASK' ? '' : error.message // A balancer of 0.1.2 has no such ask.
+    return error.message
   }
 }

@@ -5,7 +5,6 @@
 import { type Calibration, calibrationInput, replayInput, replayPart } from '@hivemind/contracts'
 import { type AskContext, defineAsk, ipFamily } from '@hivemind/role'
 import * as z from 'zod'
-import { formatProblem } from '../compat.ts'
 import { addressOf, type Config, httpsPortOf, portOf } from '../config.ts'
 import type { Destination } from '../http-sender.ts'
 import { isWildcard } from '../listeners/ports.ts'
@@ -126,8 +125,6 @@ async function* calibrateRoute(
 ): AsyncGenerator<string | Calibration> {
   const { self, dryRun, resources } = context
   const route = await servedRoute(input.route, proxy, context)
-  const problem = formatProblem({ ...route, capacity: CAPACITY_MIN }, context.view)
-  if (problem !== null) throw new Error(problem)
   const plan = planCalibration(route, input, proxy.poolsOf(context.view), context)
   let measured = NOT_MEASURED
   try {

@@ -15,7 +15,6 @@ import {
 import { type AskContext, type CommandInput, coversApp, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { readKeys } from '../clusters/marks.ts'
-import { formatProblem, supportsAdminTargets } from '../compat.ts'
 import type { Config } from '../config.ts'
 import { addPurge, pathsOverlap } from '../control/cache-purge.ts'
 import { readStatistics } from '../control/statistics.ts'
@@ -45,6 +44,7 @@ import { addedServers, guardedChanges, isApprovable, serviceProblem, withChosenT
 import { checkUsers } from '../secrets/user-files.ts'
 import { natNotes } from '../selection/nat.ts'
 import { unknownServiceNotes } from '../selection/offers.ts'
+import { supportsAdminTargets } from '../stored.ts'
 import type { View } from '../view.ts'
 import { historyAsks, lastHours, recentStatistics } from './history.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
@@ -160,7 +160,6 @@ async function checkRoute(
   if (refusal !== null) throw new Error(refusal)
   // Whether the port of a TCP route is free differs between nodes, so that is not checked here.
   const problem =
-    formatProblem(route, view) ??
     pathProblem(route, config) ??
     permissionProblem(route, config) ??
     (isStream(route) ? ownPortProblem(route, config) : await proxy.testRoute(route, context))

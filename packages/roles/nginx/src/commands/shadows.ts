@@ -2,12 +2,12 @@
 import { ROUTE, SHADOW, SHADOWS_MAX, type ShadowSummary, shadowSettings } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { supportsAdminTargets } from '../compat.ts'
 import { checkServers } from '../instances/server-addresses.ts'
 import { targetPool } from '../routes/groups.ts'
 import { serversOf, serviceProblem } from '../routes/target-rule.ts'
 import { copyProblem, hasEnded, readShadow, type SelectedShadow, type Shadow, targetsOf } from '../selection/shadows.ts'
 import type { Shadows } from '../shadow/shadows.ts'
+import { supportsAdminTargets } from '../stored.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { findRow, type RouteAsks, routeOption } from './lookup.ts'
 

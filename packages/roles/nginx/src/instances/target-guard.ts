@@ -5,7 +5,6 @@
 import { APPLICATION_TAG, matchText } from '@hivemind/contracts'
 import type { Problem, ResourceRow } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
-import { isAdminsRoute, supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 import { problem } from '../problem-types/index.ts'
 import type { Pools } from '../routes/instance.ts'
 import { uniqueKeyOf } from '../routes/match.ts'
@@ -23,6 +22,7 @@ import {
   type TargetRule,
   type Targets
 } from '../routes/target-rule.ts'
+import { isAdminsRoute, supportsAdminTargets, TargetRuleMigration } from '../stored.ts'
 import type { ProxyContext, View } from '../view.ts'
 
 export interface GuardSources {

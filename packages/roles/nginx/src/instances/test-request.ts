@@ -8,12 +8,12 @@
 import type { IncomingMessage } from 'node:http'
 import { parseTestRequest, type TestRequest } from '@hivemind/contracts'
 import { likelyCause, runProbe } from '@hivemind/system'
-import { legacyTestOrigin } from '../compat.ts'
 import { RequestTimeout, sendRequest, type Transport, tlsOptionsOf } from '../http-sender.ts'
 import { encryptionOf, hasCertificate } from '../routes/encryption.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import { hostHeader } from '../routes/target.ts'
+import { legacyTestOrigin } from '../stored.ts'
 
 const REQUESTS = 5
 const TIMEOUT_MS = 10_000

@@ -34,7 +34,7 @@ export interface TargetRule {
   readonly networks: readonly AdminNetwork[]
   readonly services: readonly ClosedService[]
   /** What still has an earlier release, so that `adminTargets` cannot be written; null once the upgrade is finished. */
-  readonly behind: 'manifest' | 'balancers' | null
+  readonly behind: 'manifest' | null
 }
 
 /** A server with the entry of `to` or `clusters` that names it. */

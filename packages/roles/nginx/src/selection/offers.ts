@@ -19,16 +19,12 @@ import {
   serviceAddresses
 } from '@hivemind/role'
 import { canonicalAddress } from '@hivemind/system/sockets'
-import { untaggedBalancerTest } from '../compat.ts'
-import type { Config } from '../config.ts'
 import type { Instance } from '../routes/instance.ts'
 import { closedProblem, type TargetRule } from '../routes/target-rule.ts'
 import { natOf } from './nat.ts'
 
 /** The tag by which balancers recognise their own service. */
 export const BALANCER_TAG = 'hivemind-balancer'
-
-export type OwnOffer = Pick<Config, 'service' | 'port' | 'address'>
 
 /** A service on one node. */
 export interface Offer extends Pick<Instance, 'nat'> {
@@ -50,13 +46,8 @@ export interface Offer extends Pick<Instance, 'nat'> {
 }
 
 /** The offers of all nodes, sorted by the name of the node. */
-export function selectOffers(
-  { members, feeds, resources, self }: RoleState,
-  config: OwnOffer,
-  rule: TargetRule
-): readonly Offer[] {
+export function selectOffers({ members, feeds, resources, self }: RoleState, rule: TargetRule): readonly Offer[] {
   const rows = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
-  const isUntaggedBalancer = untaggedBalancerTest({ members, feeds }, config)
   const isForged = forgedReplicaTest(resources)
   const rounds = new Map(
     resources
@@ -67,13 +58,13 @@ export function selectOffers(
   return members
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
     .flatMap(member => {
-      const isBalancer = (service: PublishedService): boolean =>
-        service.tags.includes(BALANCER_TAG) || isUntaggedBalancer(service, member)
       // This node can reach itself, whatever others observe.
       const node = { addresses: addressesOf(member), reachable: member.reachable || member.id === self.id }
       return publishedServices(rows.get(member.id) ?? { facts: {} })
         .services.map(one => named(one, member.name))
-        .filter(service => !isBalancer(service) && (member.id === self.id || !isForged(service, member.id)))
+        .filter(
+          service => !service.tags.includes(BALANCER_TAG) && (member.id === self.id || !isForged(service, member.id))
+        )
         .flatMap((service): readonly Offer[] => {
           const addresses = serviceAddresses(node, service)
           const host = addresses.find(one => ipFamily(one) === 4) ?? addresses[0]

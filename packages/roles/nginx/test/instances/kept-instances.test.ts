@@ -52,7 +52,7 @@ function viewOf(nodes: Nodes, resources: readonly ResourceRow[] = [], more: obje
           ]
     })
   }
-  return selectView(state, { directories: [], sockets: [], tcpPermitted: [], service: 'web', port: 80 })
+  return selectView(state, { directories: [], sockets: [], tcpPermitted: [] })
 }
 
 const nodesIn = (pools: Pools): string => (pools['service:web'] ?? []).map(({ node }) => node).join()
@@ -185,19 +185,13 @@ t.test('a TCP route prefers a live standby to a kept primary', async t => {
   t.match(preferListed(route('tcp:5432', '/', 'service:web'), pools, view), [{ node: 'b' }])
 })
 
-t.test('balancers are no instances, also those of release 0.1.1, and do not outrank a standby', async t => {
-  const { services, balancers } = viewOf({
-    a: { balancer: { format: 2 }, service: { tags: [BALANCER_TAG] } },
-    b: { balancer: {} },
+t.test('balancers are no instances, and do not outrank a standby', async t => {
+  const { services } = viewOf({
+    a: { balancer: {}, service: { tags: [BALANCER_TAG] } },
     c: STANDBY,
-    d: { balancer: { format: 2 }, ...STANDBY },
-    e: { balancer: {}, service: { port: 3_000, standby: true } }
+    d: { balancer: {}, ...STANDBY }
   })
-  t.equal(nodesIn(services), 'c,d,e')
-  t.same(
-    balancers.filter(({ isOld }) => isOld).map(({ name }) => name),
-    ['b', 'e']
-  )
+  t.equal(nodesIn(services), 'c,d')
 })
 
 t.test('a balancer sends nothing to a promoted database while its own node still runs the old one', async t => {

@@ -17,9 +17,8 @@ const state: RoleState = {
 }
 
 t.test('a group that lists a guest does not admit a registered instance with the same ID', async t => {
-  const settings = config.parse({})
-  const { targetRule, ownGuests } = selectView(state, settings)
-  const instances = selectOffers(state, settings, targetRule).map(({ host, port, node, name, tags }) => ({
+  const { targetRule, ownGuests } = selectView(state, config.parse({}))
+  const instances = selectOffers(state, targetRule).map(({ host, port, node, name, tags }) => ({
     ...instanceAt(host, port, node),
     name,
     tags

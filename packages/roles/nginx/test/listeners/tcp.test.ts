@@ -6,7 +6,6 @@ import { text } from 'node:stream/consumers'
 import { matchText, parseMatch } from '@hivemind/contracts'
 import * as fc from 'fast-check'
 import t from 'tap'
-import { formatProblem } from '../../src/compat.ts'
 import { config } from '../../src/config.ts'
 import { guestAddresses, type LocalNode, localProblem } from '../../src/listeners/port-conflicts.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
@@ -85,23 +84,6 @@ t.test('nginx never takes the port of a local target, or a port of the role', as
     localProblem({ host: 'tcp:1' }, settings, node('192.0.2.1'), '/no/module'),
     /apt-get install libnginx-mod-stream/
   )
-})
-
-t.test('a route that release 0.1.1 cannot read is refused while a balancer runs that release', async t => {
-  const balancers = (isOld: boolean) => ({ balancers: [{ name: 'px', reachable: true, isOld }] })
-  for (const one of [
-    route('tcp:5432', '/', 'service:db'),
-    route('x.test', '/über', 'service:db'),
-    route('x.test', '/', 'unix:/run/x'),
-    route('x.test', '/', 'redirect:https://y.test'),
-    route('x.test', '/', 'service:db', { allow: ['::1'] }),
-    route('udp:5353', '/', 'service:db'),
-    route('x.test', '/', 'service:db', { capacity: 80 })
-  ]) {
-    t.match(formatProblem(one, balancers(true)), /needs release 0.1.2 .* upgrade px first/)
-    t.equal(formatProblem(one, balancers(false)), null)
-  }
-  t.equal(formatProblem(route('x.test', '/a', 'service:db', { cache: '1m' }), balancers(true)), null)
 })
 
 t.test('nginx passes connections on as their route says', { skip }, async t => {

@@ -45,7 +45,7 @@ function viewOf(...resources: readonly ResourceRow[]): View {
     feeds: [{ topic: 'services', origin: 'a', boot: 1, seq: 1, at: 1, facts }],
     degraded: false
   }
-  return selectView(state, { directories: [], sockets: [], tcpPermitted: [], service: 'web' })
+  return selectView(state, { directories: [], sockets: [], tcpPermitted: [] })
 }
 const admitted = ({ routes, services }: View): readonly string[] =>
   routes.map(one =>
@@ -101,7 +101,7 @@ t.test('an instance on a machine that leaves, or on a spare, serves until anothe
             facts: { 'service/shop': facts }
           }))
         },
-        { directories: [], sockets: [], tcpPermitted: [], service: 'web' }
+        { directories: [], sockets: [], tcpPermitted: [] }
       )
     t.same(
       [named('1'), named('1', '2'), {}].flatMap(one => admitted(viewWith(one))),
