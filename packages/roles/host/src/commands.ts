@@ -2,9 +2,9 @@
 import { closedRangeOf, findNewSecrets } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, type Loss } from '@hivemind/role'
 import * as z from 'zod'
-import { IDS_PENDING, type View } from './compat.ts'
 import { droppedParts, fullName, listInput, type Service, selectServices, service } from './service.ts'
 import type { RegistryHolder } from './service-registry.ts'
+import { IDS_PENDING, type View } from './stored.ts'
 
 /** Every viewer can list the checks of a node. The secrets that a check has already are no further loss. */
 function secretLosses(wanted: Service, present: Service | undefined): Loss[] {

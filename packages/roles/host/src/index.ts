@@ -6,12 +6,12 @@ import type { DeclaredImpact } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { asksOf } from './commands.ts'
-import { arePublishable, INSTANCE_IDS, LARGE_TOPIC, selectView } from './compat.ts'
 import { LoopbackCheck } from './loopback-check.ts'
 import { problem } from './problem-types.ts'
 import { flappingProblems, serviceMetrics, serviceProblems } from './problems.ts'
 import { fullName, SERVICES_KIB } from './service.ts'
 import { RegistryHolder } from './service-registry.ts'
+import { arePublishable, INSTANCE_IDS, LARGE_TOPIC, selectView } from './stored.ts'
 import { warningOf } from './warning-types.ts'
 
 const holder = new RegistryHolder()

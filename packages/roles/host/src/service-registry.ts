@@ -4,7 +4,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Context, notFound, SERVICES } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
-import { arePublishable, factsOf, LARGE_TOPIC_PENDING, type View } from './compat.ts'
 import {
   FLAPPING,
   fullName,
@@ -17,6 +16,7 @@ import {
   type Service
 } from './service.ts'
 import { readServices, writeServices } from './services-file.ts'
+import { arePublishable, factsOf, LARGE_TOPIC_PENDING, type View } from './stored.ts'
 
 interface RegisteredService {
   readonly service: Service

@@ -106,15 +106,12 @@ export const serviceList = defineCommand({
 
 /** The registered services, and then what the voters know of guests and of nodes that do not answer. */
 async function readServices(client: Client, selector: string | undefined, on: string | undefined) {
-  const offered = await client.call('service-list').catch((error: unknown) => {
-    if (error instanceof HivemindError && error.details.status === 404) return null // An agent of release 0.1.2.
-    throw error
-  })
-  const known = offered?.items.filter(({ node }) => [undefined, 'all', node].includes(on)) ?? []
+  const offered = await client.call('service-list')
+  const known = offered.items.filter(({ node }) => [undefined, 'all', node].includes(on))
   const ofGuests = known.filter(({ instance, registered }) => instance !== undefined && registered !== true)
   const registered = await readRegistered(client, selector, on).catch((error: unknown) => {
     const lacksRole = error instanceof HivemindError && error.code === 'HIVE_ROLE_ELSEWHERE'
-    if (!lacksRole || offered === null || ofGuests.length === 0) throw error
+    if (!lacksRole || ofGuests.length === 0) throw error
     return {
       reply: { kind: 'RoleAnswer', meta: offered.meta },
       services: [],
@@ -130,7 +127,7 @@ async function readServices(client: Client, selector: string | undefined, on: st
     .filter(({ service: { name, id, protocol, tags }, health: { state: health } }) =>
       selects(terms, { ...Object.fromEntries(tags.map(tag => [tag, ''])), name, ...(id && { id }), protocol, health })
     )
-  return { ...registered, services: [...registered.services, ...chosen], isComplete: offered?.complete !== false }
+  return { ...registered, services: [...registered.services, ...chosen], isComplete: offered.complete !== false }
 }
 
 function rowOf(known: ServiceInstance) {
@@ -169,11 +166,11 @@ function checkText(check: ServiceList['services'][number]['service']['check']): 
   }
 }
 
-/** `dropped` names the parts of a replaced registration that the new one lacks. Release 0.1.2 does not report them. */
+/** `dropped` names the parts of a replaced registration that the new one lacks. */
 interface Registered {
   readonly replaced: boolean
   readonly dropped?: readonly string[]
-  /** Where the replaced instance was; since release 0.1.7. */
+  /** Where the replaced instance was. */
   readonly former?: Pick<Service, 'port' | 'address'>
 }
 

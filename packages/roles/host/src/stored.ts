@@ -1,9 +1,9 @@
-/** What the role needs while nodes of earlier releases are members. */
+/** What the role needs while the log has its manifest of an earlier release, which is until `upgrade finish`. */
 import { fitsTopic } from '@hivemind/contracts'
 import type { RoleState } from '@hivemind/role'
 import { factOf, fullName, type Health, type Service } from './service.ts'
 
-/** A capability. Release 0.1.6 takes an instance with an ID for a guest, and cannot read a file that has one. */
+/** A capability. The manifest of 0.1.6 lacks it, so instances have no IDs until `upgrade finish`. */
 export const INSTANCE_IDS = 'host.instance-ids/1'
 
 /** A capability. The manifest of 0.1.7 declares no size, so the topic has 32 KiB until `upgrade finish`. */
