@@ -1,12 +1,12 @@
 /** The holder of the role: it keeps the certificates in line with routes and settings, and starts their orders. */
 import type { Sleep } from '@hivemind/role'
 import { certificateNameFor, replacementNameFor } from './certificate.ts'
-import { clearLegacyFailure } from './compat.ts'
 import type { Config } from './config.ts'
 import { certificateProblems } from './monitoring/problems.ts'
 import { Orders } from './orders.ts'
 import { type Polls, Renewals } from './renewals.ts'
 import { type CertificatesContext, change, create, remove } from './store.ts'
+import { clearLegacyFailure } from './stored.ts'
 import { followAuthority } from './transitions.ts'
 import { isFor, uncovered, unneeded, type View } from './view.ts'
 

@@ -24,8 +24,8 @@ import {
   wildcardBases,
   ZONES_UNKNOWN
 } from './certificate.ts'
-import { hasLegacyFailure } from './compat.ts'
 import { type Config, LETS_ENCRYPT } from './config.ts'
+import { hasLegacyFailure } from './stored.ts'
 import { overdueTime, renewalTime } from './timing.ts'
 
 const ROUTE_HOSTS = pickFields(ROUTE, 'host', 'https')

@@ -4,10 +4,10 @@ import { findSecrets } from '@hivemind/contracts'
 import { type Ask, type AskContext, type CommandInput, defineAsk, type Loss, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { ADDRESSES, mayBeElsewhere, parseAddress } from './address.ts'
-import { storedCheck } from './compat.ts'
 import type { Config } from './config.ts'
 import { LEASE_MS } from './decisions.ts'
 import { problemOf } from './monitoring/problems.ts'
+import { storedCheck } from './stored.ts'
 import { type AddressView, type View, writeProblem } from './view.ts'
 
 type ViewContext = AskContext<Config, View>

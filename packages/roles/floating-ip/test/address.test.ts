@@ -3,7 +3,7 @@
 import { ANYBODY } from '@hivemind/contracts'
 import t from 'tap'
 import { parseAddress, readAddress } from '../src/address.ts'
-import { storedCheck } from '../src/compat.ts'
+import { storedCheck } from '../src/stored.ts'
 
 t.test('an address is read with the length of its prefix', async t => {
   t.same(parseAddress('203.0.113.10/24'), { ip: '203.0.113.10', prefix: 24 })
@@ -48,7 +48,7 @@ t.test('a resource that cannot be used tells why', async t => {
     t.match(read(definition), problem)
 })
 
-t.test('each spelling of a TCP check is stored as release 0.1.1 reads it', async t => {
+t.test('each spelling of a TCP check is stored in the same form', async t => {
   for (const check of ['tcp:80', 'tcp:127.0.0.1:80', 'tcp://127.0.0.1:80'])
     t.equal(storedCheck(check), 'tcp://127.0.0.1:80')
   t.equal(storedCheck('tcp:[::1]:443'), 'tcp://[::1]:443')

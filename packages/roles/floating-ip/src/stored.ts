@@ -1,9 +1,9 @@
-/** Code that exists only for nodes of earlier releases. Pure. */
+/** The form in which the log stores a check. Pure. */
 import { withPort } from '@hivemind/role'
 import { parseProbe } from '@hivemind/system'
 import { checkProblem } from './address.ts'
 
-/** Release 0.1.1 reads a TCP check only as `tcp://HOST:PORT`, so the log stores it in that form. */
+/** Every release since 0.1.1 stores a TCP check as `tcp://HOST:PORT`, however the user has spelled it. */
 export function storedCheck(check: string): string {
   const probe = check === '' || checkProblem(check) !== null ? null : parseProbe(check)
   return probe?.type === 'tcp' ? `tcp://${withPort(probe.host, probe.port)}` : check
