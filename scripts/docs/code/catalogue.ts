@@ -27,7 +27,7 @@ export async function readShippedRoles(root: string): Promise<readonly ShippedRo
   return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages/roles', folder))))).flat()
 }
 
-interface RoleModule extends Pick<ShippedRole, 'monitoring' | 'compat' | 'optionalEvents'> {
+interface RoleModule extends Pick<ShippedRole, 'monitoring' | 'optionalEvents'> {
   readonly role?: Role
   readonly kinds?: readonly object[]
 }
@@ -38,14 +38,13 @@ async function rolesOf(folder: string): Promise<readonly ShippedRole[]> {
     .filter(path => !/^\.\/lab-|client$/.test(path))
     .map(path => name + path.slice(1))
   const loaded = await Promise.all(modules.map(async module => ({ module, ...((await import(module)) as RoleModule) })))
-  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring, compat, optionalEvents }) =>
+  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring, optionalEvents }) =>
     role === undefined
       ? []
       : [
           {
             ...entryOf(module, role, [...Object.values(contracts), ...kinds]),
             ...(monitoring && { monitoring }),
-            ...(compat && { compat }),
             ...(optionalEvents && { optionalEvents })
           }
         ]

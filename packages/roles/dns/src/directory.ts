@@ -18,10 +18,10 @@ import {
   type StateTracker
 } from '@hivemind/role'
 import { ChallengeRecords } from './challenges/records.ts'
-import { LOGGED_GUESTS } from './compat.ts'
 import type { Config } from './config.ts'
 import type { HostVersion } from './queries/status-records.ts'
 import { mayReport, Reports } from './startup/reports.ts'
+import { LOGGED_GUESTS } from './stored.ts'
 import { type Host, SERVERS, serialsOf, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'

@@ -6,13 +6,13 @@ import { CERTIFICATE, type DeclaredImpact, DNS_RECORD, GUEST_NETWORKS, MACHINE }
 import { defineRole, type Sample, SERVICES } from '@hivemind/role'
 import { LagGuard, SelfCheck } from '@hivemind/system'
 import { asksOf } from './commands.ts'
-import { LOGGED_GUESTS } from './compat.ts'
 import { config, initialConfig, portsOf } from './config.ts'
 import { checkConfig } from './config-check.ts'
 import { Directory } from './directory.ts'
 import { ServerHolder } from './holder.ts'
 import { SECONDARIES_MS } from './monitoring/secondaries.ts'
 import { RENEW_MS } from './startup/reports-file.ts'
+import { LOGGED_GUESTS } from './stored.ts'
 import { SERVERS } from './view.ts'
 import { GUEST_RESOURCES } from './zone/guests.ts'
 import { lossesOf } from './zone/losses.ts'
@@ -79,8 +79,6 @@ export const role = defineRole({
   asks: asksOf(holder),
   samples: SAMPLES
 })
-
-export { compat } from './compat.ts'
 
 /** For the catalogue: records do not resolve while no node holds this role. */
 export const monitoring = { serves: [{ kind: DNS_RECORD.name, noun: 'DNS record', list: 'dns records' }] }

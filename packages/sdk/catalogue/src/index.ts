@@ -10,10 +10,10 @@ import type { DeclaredProblem, ShippedRole } from './shipped-role.ts'
 
 export { applicationDeed, type Deed } from './application-deeds.ts'
 export { applicationOf } from './applications.ts'
-export { impactOfText, OLD_WORDS } from './compat.ts'
 export { isDrainPause, mayFollowPause } from './drain-pauses.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
 export { OUTAGES, outageLines } from './outages.ts'
+export { OWNED_WORDS } from './owned-words.ts'
 export {
   type CommandPermission,
   commandPermission,
@@ -21,6 +21,7 @@ export {
   permissionText,
   shippedPermission
 } from './permissions.ts'
+export { impactOfText } from './previous.ts'
 export type { DeclaredProblem, Property, Served, ShippedRole } from './shipped-role.ts'
 export { SHIPPED_ROLES }
 

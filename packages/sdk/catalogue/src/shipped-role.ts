@@ -53,15 +53,6 @@ export interface ShippedRole {
     /** Only an admin may mute its problems, and those that the agents find with it. */
     readonly adminOnly?: boolean
   }
-  /** What the agents must respect while members run earlier releases. Its module exports this beside the role. */
-  readonly compat?: {
-    /** The first entry with the release of a member says what the role watches, and what it performs. */
-    readonly manifests?: ReadonlyArray<
-      Readonly<Record<'releases' | 'resources' | 'performs', readonly string[]>> & {
-        readonly feeds?: readonly string[]
-      }
-    >
-  }
   /**
    * The only types of events that the role declares. No other role may append them. The role appends changes only while
    * `setting` is set. Its module exports this beside the role.

@@ -7,7 +7,7 @@
  * command the user means.
  */
 import { BUILT_IN_COMMANDS, didYouMean, HivemindError, nearest, parseDuration } from '@hivemind/base'
-import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
+import { enableCommandOf, OWNED_WORDS } from '@hivemind/catalogue'
 import {
   type AnyCommand,
   type CommandIo,
@@ -34,7 +34,7 @@ import { commandsUnder, firstCommandOf, firstWords } from './catalogue.ts'
 import { commandWords, type Found, VERBS } from './lookup.ts'
 
 const SHIPPED_PREFIX = 'hive:'
-/** Commands of one word that are newer than 0.1.7. A role of that name keeps the word, which lists its commands. */
+/** Commands of one word that are not reserved. A role of that name keeps the word, which lists its commands. */
 const YIELDING_WORDS = ['consumers']
 
 /** @throws {HivemindError} HIVE_CLI_USAGE when there is no such command; HIVE_CLI_ROLE when that is unknown */
@@ -57,7 +57,7 @@ export async function findRoleCommand(
     const isSettled =
       hasPrefix ||
       (shipped !== undefined && second === undefined) ||
-      (OLD_WORDS.has(word) && isExact && enabled.shipped.includes(shipped.role ?? '') && !enabled.team.includes(word))
+      (OWNED_WORDS.has(word) && isExact && enabled.shipped.includes(shipped.role ?? '') && !enabled.team.includes(word))
     const isEnough = ({ commands, silent }: TeamCommands): boolean =>
       second === undefined ||
       matchIn(commands, word, second.word) !== undefined ||
@@ -131,7 +131,7 @@ function doubtAbout(
   shipped: AnyCommand | undefined,
   known: { readonly team: TeamCommands } | HivemindError
 ): HivemindError | undefined {
-  const isNew = shipped !== undefined && !(OLD_WORDS.has(word) && shipped.name === `${word} ${verb}`)
+  const isNew = shipped !== undefined && !(OWNED_WORDS.has(word) && shipped.name === `${word} ${verb}`)
   if (known instanceof HivemindError) return isNew ? known : undefined
   const { commands, silent } = known.team
   const isPossible = isNew || (shipped === undefined && commands.some(({ name }) => name.startsWith(`${word} `)))

@@ -6,12 +6,12 @@
  */
 import { type DeclaredImpact, logSchemas, MACHINE, SSH_SUSPENSION, SSH_USAGE, USER } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
-import { OWN_PERIODS, SUSPENSION_EVENTS, USAGE_EVENTS } from '../compat.ts'
 import { USAGE } from '../shared/accounting.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
 import { KEPT_COUNTS } from '../shared/kept-counts.ts'
 import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
+import { OWN_PERIODS, SUSPENSION_EVENTS, USAGE_EVENTS } from '../stored.ts'
 import { userAsks, userCommands } from './commands/users.ts'
 import { config } from './config.ts'
 import {

@@ -9,9 +9,9 @@ import {
   steadyNow
 } from '@hivemind/role'
 import PQueue from 'p-queue'
-import { mayPublishKept, SUSPENSION_EVENTS, upgradeProblem } from '../compat.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { type User, userOf } from '../shared/user.ts'
+import { mayPublishKept, SUSPENSION_EVENTS, upgradeProblem } from '../stored.ts'
 import type { Config } from './config.ts'
 import { SuspensionEvents } from './events/suspension-events.ts'
 import { SuspensionRecords } from './events/suspension-records.ts'

@@ -110,5 +110,4 @@ export const role = defineRole({
 /** For the catalogue: the resources that go unserved while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'user', noun: 'user', list: 'user list' }] }
 
-export { compat } from './compat.ts'
 export { problemTypes } from './problem-types.ts'

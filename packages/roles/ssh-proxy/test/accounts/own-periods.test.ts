@@ -5,9 +5,9 @@ import * as fc from 'fast-check'
 import t from 'tap'
 import { role } from '../../src/accounts/index.ts'
 import { planCompaction, readUsage, unsavedParts } from '../../src/accounts/usage/usage-log.ts'
-import { OWN_PERIODS } from '../../src/compat.ts'
 import { dayOf, sumsByPeriod } from '../../src/shared/accounting.ts'
 import { bytesIn, parseQuota, periodAt, quotaText } from '../../src/shared/quota.ts'
+import { OWN_PERIODS } from '../../src/stored.ts'
 
 const DAY_MS = 86_400_000
 

@@ -6,7 +6,7 @@ import t from 'tap'
 import { RETRY_MS } from '../../src/accounts/events/announcer.ts'
 import type { Change } from '../../src/accounts/events/suspension-records.ts'
 import { type AccountsContext, trackAccounts } from '../../src/accounts/view.ts'
-import { SUSPENSION_EVENTS } from '../../src/compat.ts'
+import { SUSPENSION_EVENTS } from '../../src/stored.ts'
 
 const NONE = { put: [], drop: [] }
 const EXPIRED = { suspended: 'expired on 2030-01-01' }

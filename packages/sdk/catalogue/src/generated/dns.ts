@@ -46,5 +46,4 @@ export const dns: ShippedRole = {
   actions: [],
   commands: [],
   monitoring: {"serves":[{"kind":"dns-record","noun":"DNS record","list":"dns records"}]},
-  compat: {"manifests":[{"releases":["0.1.0","0.1.1"],"resources":["dns-record"],"performs":["dns.records/1"]},{"releases":["0.1.2","0.1.3","0.1.4"],"resources":["dns-record","certificate","machine"],"performs":["dns.records/1"]}]}
 }

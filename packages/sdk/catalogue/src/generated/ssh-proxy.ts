@@ -48,6 +48,5 @@ export const sshProxy: ShippedRole = {
     {"name":"user sync","ask":"user-sync","reads":true,"permission":{"needs":"viewer"},"fields":[],"about":"Show which nodes have the current user list.","examples":["hivemind user sync"],"arguments":[],"columns":["node","state","index","users","allowed","problem"]}
   ],
   monitoring: {"serves":[{"kind":"user","noun":"user","list":"user list"}]},
-  compat: {"manifests":[{"releases":["0.1.5"],"resources":["user","machine","pool","network"],"performs":[],"feeds":["ssh-users","ssh-sessions"]},{"releases":["0.1.6","0.1.7"],"resources":["user","machine","pool","network"],"performs":[],"feeds":["ssh-users","ssh-sessions","dns"]}]},
   companion: "accounts"
 }

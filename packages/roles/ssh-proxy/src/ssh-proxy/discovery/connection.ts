@@ -97,8 +97,7 @@ const STEPS =
   'The user adds knownHosts to ~/.ssh/known_hosts, and then runs the command. ' +
   'If the private key is not in a default file such as ~/.ssh/id_ed25519, add -i FILE.'
 const NONE_RUNS = 'No proxy is running, so nobody can connect. See: hivemind role show ssh-proxy'
-const NONE_KNOWN =
-  'No proxy has reported its address and host key. Proxies on release 0.1.5 and earlier do not report them.'
+const NONE_KNOWN = 'No proxy has reported its address and host key.'
 const OWN_KEYS =
   'The proxies have different host keys, so each new proxy needs another line. Share one host key through the ' +
   'secret ssh-proxy-host-key before you hand out knownHosts.'

@@ -1,12 +1,12 @@
-/** Code that exists only for nodes of earlier releases. Pure. */
+/** What the roles need for the manifests and the usage reports that earlier releases have stored. Pure. */
 import { monthOf, previousMonth } from '@hivemind/system'
 import { namesFirstDay } from './shared/quota.ts'
 import type { User } from './shared/user.ts'
 
-/** Release 0.1.2 lacks this capability, and would suspend a user whose quota names a first day. */
+/** The manifest of 0.1.2 lacks this capability, which a quota needs if it names a first day. */
 export const OWN_PERIODS = 'accounts.own-periods/1'
 
-/** Release 0.1.7 lacks this capability, and would refuse to start with the setting `usageEvents`. */
+/** The manifest of 0.1.7 lacks this capability, which the setting `usageEvents` needs. */
 export const USAGE_EVENTS = 'accounts.usage-events/1'
 
 /** The manifest of 0.1.8 lacks this capability, and does not declare the events about suspensions. */
@@ -24,7 +24,7 @@ export const upgradeProblem = (
     ? null
     : 'a quota with "from" needs this release\'s accounts role; after an upgrade, run: hivemind upgrade finish'
 
-/** A proxy of release 0.1.4 does not say which months it reports. Its 35 days reach the end of the previous one. */
+/** A saved report of release 0.1.4 does not say which months it covers. Its 35 days reach the end of the previous one. */
 export const assumedWholeMonths = (countedAt: number): readonly [first: string, next: string] => [
   previousMonth(countedAt),
   monthOf(countedAt)
