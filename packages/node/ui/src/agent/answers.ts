@@ -195,8 +195,8 @@ export interface UsageRow {
   readonly name: string
   readonly used: string
   readonly bytes: number
-  /** Null without a quota. Releases before 0.1.2 do not send it. */
-  readonly quotaBytes?: number | null
+  /** Null without a quota. */
+  readonly quotaBytes: number | null
   /** The day on which the next period begins. */
   readonly until: string
 }

@@ -12,7 +12,6 @@ import type { Failure } from '../agent/query-cache.ts'
 import { useClusterQuery, useMayDo } from '../agent/rights.ts'
 import { ApiError } from '../agent/session.ts'
 import { Cell, useCell } from '../cell.ts'
-import { issueInMessage } from '../compat.ts'
 import { capitalised, withReason } from '../model/format.ts'
 import { noticeOf, obstacleOf } from '../model/notice.ts'
 import { Icon } from './icon.tsx'
@@ -66,7 +65,7 @@ export function Confirmations(): JSX.Element {
 
 /** A role that rejects a value names its ask and the path in the input, which the form does not have. */
 function inFormWords(failure: Failure & Partial<Pick<ApiError, 'issue'>>): Failure {
-  const text = failure.issue?.text ?? issueInMessage(failure.message)
+  const text = failure.issue?.text
   return text === undefined ? failure : { message: `${capitalised(text)}.` }
 }
 

@@ -43,7 +43,7 @@ export function parseAddress(hash: string): Address {
 
 function parseApplication(path: string, parameters: Parameters): Address {
   const [name = '', ...rest] = path.split('/')
-  // Release 0.1.3 had no tabs, and its addresses of logs name only the replica.
+  // An address that names a replica and no tab means the logs of that replica.
   const wanted = rest.join('/') || (parameters['replica'] ? 'logs' : 'overview')
   const tab = TABS.find(one => one === wanted)
   return tab === undefined

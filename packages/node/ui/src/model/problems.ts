@@ -3,7 +3,6 @@ import type { ClusterProblem } from '@hivemind/api'
 import { problemKey } from '@hivemind/api/health'
 import { type Step, shellLine } from '@hivemind/base/problems'
 import { readLogsCommand } from '@hivemind/contracts/diagnosis'
-import { commandsInText } from '../compat.ts'
 import { hrefOf, hrefOfTab } from './address.ts'
 
 /** The selected problems and all that cause them, in the order of the list. */
@@ -21,6 +20,10 @@ export function selectWithCauses(
 }
 
 export type Advice = Pick<ClusterProblem, 'remedy' | 'steps'>
+
+/** A team's role may report a problem without steps. Its commands are then in the remedy, and end at punctuation. */
+const commandsInText = (remedy: string): ReadonlyArray<readonly string[]> =>
+  [...remedy.matchAll(/\bhivemind .+?(?=\)|[,;.](?: |$)| and hivemind |$)/g)].map(([line]) => line.split(' '))
 
 export const commandsOf = ({ remedy, steps }: Advice): ReadonlyArray<readonly string[]> =>
   steps?.flatMap(({ command }) => (command === undefined ? [] : [command])) ?? commandsInText(remedy)

@@ -69,10 +69,10 @@ function Summary({ shadow, report }: { readonly shadow: ShadowRow; readonly repo
     dropped,
     noise,
     problems,
+    unjudgedFields,
+    slowerPaths,
     times: { old, candidate }
   } = report
-  // A balancer of 0.1.2 answers without these.
-  const { unjudgedFields = [], slowerPaths = [] } = report
   const countText = (count: number): string | false => count > 0 && numberText(count)
   const timeText = (key: 'medianMs' | 'p99Ms'): string | undefined =>
     old && `${latencyText(candidate?.[key])}, and ${latencyText(old[key])} for the old instances`
