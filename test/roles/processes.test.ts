@@ -83,7 +83,7 @@ t.test('processes get their own ports, survive the end of their agent, and stop 
     code: 2,
     stderr: /HIVE_PROCESS_SETTING.*"colour" of role site cannot be set: server allows instances, level/s
   })
-  const added = ok(await site.a.try(add, 'instances=2,level=debug', '-o', 'env'))
+  const added = ok(await site.a.try(add, 'instances=2', '--set', 'level=debug', '-o', 'env'))
   t.match(
     added.stdout,
     new RegExp(`# b.server-2\\n(.+\\n)*HIVEMIND_NODE=b\\n(.+\\n)*PORT_HTTP=${base + 1}\\nLEVEL=debug\\n`)

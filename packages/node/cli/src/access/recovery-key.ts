@@ -6,9 +6,7 @@ import type { RecoveryKeyFile } from './recovery-key-file.ts'
 /** How a recovery key relates to those that were shown before. */
 const KEY_NOTES = {
   first: `It remains this cluster's recovery key until you run "hivemind secret rotate".`,
-  new: 'It replaces any earlier key, which is still needed for older backups. It is not shown again.',
-  /** An agent of 0.1.1 does not tell which it is. */
-  unknown: 'If "hivemind init" showed a different key, use this one instead. It is not shown again.'
+  new: 'It replaces any earlier key, which is still needed for older backups. It is not shown again.'
 } as const
 
 /** The output of `init` may have gone unread, and a rotation needs no old key. */

@@ -12,7 +12,6 @@ import {
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '@hivemind/command'
 import { errorFromProblem, printable, reasonOf } from '@hivemind/command/output'
-import { lacksField } from '../compat.ts'
 import { warningOf } from '../warning-types.ts'
 import { mistypedTypeCheck } from './event-mistakes.ts'
 
@@ -99,7 +98,7 @@ export class EventSender {
     }
   }
 
-  /** Up to 0.1.6, a dry run needed no agent, no quorum and no token, so their lack is only a warning. */
+  /** A dry run needs no agent, no quorum and no token, so their lack is only a warning. */
   async #check(events: NewEvent[]): Promise<readonly AppendResult[]> {
     if (!this.#checkedByCluster) return []
     try {
@@ -109,7 +108,7 @@ export class EventSender {
     } catch (error) {
       throwIfInterrupted(this.#context.io.stop, 'No event was appended.')
       if (!(error instanceof HivemindError) || breaksDeclaration(error) || error.code === 'HIVE_LOW_SPACE') throw error
-      const reason = lacksField(error) ? 'the agent is older than 0.1.7' : printable(error.message)
+      const reason = printable(error.message)
       this.#context.progress.warn(
         warningOf('not-checked', `only the syntax and size of the events are checked: ${reason}`)
       )

@@ -2,7 +2,7 @@
 import type { Process, ProcessState, ProcessWritten, Written } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, errorOf, pause } from '@hivemind/command'
-import { parsePairs, splitWords } from '@hivemind/command/input'
+import { parsePairs } from '@hivemind/command/input'
 import {
   ageText,
   dryRunOption,
@@ -20,7 +20,6 @@ import {
   resultOf,
   type Style
 } from '@hivemind/command/output'
-import { SEVERAL_SETTINGS } from '../compat.ts'
 
 export const waitOptions = {
   wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait.' },
@@ -44,7 +43,7 @@ const POLL_MS = 150
 export const settingsOf = (given: readonly string[] = []): Record<string, string> =>
   parsePairs(
     '--set',
-    given.flatMap(text => (text === '' || SEVERAL_SETTINGS.test(text) ? splitWords(text) : [text.trimStart()]))
+    given.map(text => text.trimStart()).filter(text => text !== '')
   )
 
 /** `index 812  term 3 ...`, or a note about the dry run. */

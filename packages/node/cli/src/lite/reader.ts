@@ -161,9 +161,7 @@ function mayWrite(path: string): boolean {
 const summaryReaderOf = (liteSocket: string, deadlineMs: number): SummaryReader => ({
   cluster: async () => await readSummary<LiteSummary>(liteSocket, deadlineMs),
   async services() {
-    const path = servicesSocketOf(liteSocket)
-    // Agents before release 0.1.7 do not have this socket.
-    return existsSync(path) ? await readSummary<LiteServices>(path, deadlineMs) : { items: [], complete: false }
+    return await readSummary<LiteServices>(servicesSocketOf(liteSocket), deadlineMs)
   }
 })
 

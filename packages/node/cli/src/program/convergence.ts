@@ -6,12 +6,8 @@ import type { Context } from '@hivemind/command'
 import { warningOf } from '../warning-types.ts'
 
 const SHOWN_MAX = 5
-/** An agent of 0.1.3 lacks the route, a command may have revoked its own token, and a producer may not ask. */
-const CANNOT_WAIT: ReadonlySet<string> = new Set([
-  'HIVE_API_NO_ROUTE',
-  'HIVE_API_UNAUTHENTICATED',
-  'HIVE_API_FORBIDDEN'
-])
+/** A command may have revoked its own token, and a producer may not ask. */
+const CANNOT_WAIT: ReadonlySet<string> = new Set(['HIVE_API_UNAUTHENTICATED', 'HIVE_API_FORBIDDEN'])
 
 const CAUSES: Readonly<Record<LaggingNode['cause'], string>> = {
   silent: 'does not answer',

@@ -4,26 +4,6 @@ import { type AnyCommand, type CommandIo, globalOptions, usageError } from '@hiv
 import type { Location } from '../role-commands/team-commands.ts'
 import { commands } from './client-commands.ts'
 
-/** Aliases of nouns. */
-export const ALIASES: Readonly<Record<string, string>> = {
-  nodes: 'node',
-  members: 'member',
-  logs: 'log',
-  epochs: 'epoch',
-  tokens: 'join-token',
-  'join-tokens': 'join-token',
-  'join-requests': 'join-request',
-  requests: 'join-request',
-  agents: 'agent',
-  labs: 'lab',
-  voters: 'cp',
-  backups: 'backup',
-  processes: 'process',
-  resources: 'resource',
-  roles: 'role',
-  keys: 'key',
-  recovery: 'recover'
-}
 /** Aliases of verbs. */
 export const VERBS: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove', delete: 'remove', get: 'show' }
 
@@ -45,7 +25,7 @@ export async function findCommand(argv: readonly string[], io: CommandIo, locati
   if (first === undefined) return { type: 'nothing', rest: argv }
   if (!BUILT_IN_COMMANDS.includes(first.word))
     return await (await import('./role-lookup.ts')).findRoleCommand(argv, io, location)
-  const noun = ALIASES[first.word] ?? first.word
+  const noun = first.word
   const rest = argv.filter((_, at) => at !== first.at)
   const verbs = verbsOf(noun)
   const verb = second === undefined || verbs.includes(second.word) ? second?.word : VERBS[second.word]
@@ -58,6 +38,11 @@ export async function findCommand(argv: readonly string[], io: CommandIo, locati
     }
   const loadNoun = loaderOf(noun)
   if (loadNoun !== undefined) return { type: 'command', command: await loadNoun(), rest }
+  // Some reserved words are no command, such as `nodes`.
+  if (verbs.length === 0) {
+    const meant = didYouMean(noun, (await import('./catalogue.ts')).firstWords())
+    throw usageError(`there is no command "${noun}"${meant}`, 'Show the commands: hivemind help.')
+  }
   if (second === undefined)
     return { type: 'group', name: noun, commands: await (await import('./catalogue.ts')).commandsUnder(noun), rest }
   throw usageError(

@@ -83,7 +83,7 @@ export function commandOf(role: string, declared: RoleCommand): AnyCommand {
       const terminal = 'no-tty' in standard && { noTty: given['no-tty'] === true }
       return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun, ...terminal }).catch(
         (error: unknown) => {
-          throw inTermsOfOptions(error, `${role} ${command.ask}: `, named)
+          throw inTermsOfOptions(error, named)
         }
       )
     }

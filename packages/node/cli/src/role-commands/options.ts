@@ -10,7 +10,6 @@ import { HivemindError, parseDuration, parseSize, warningLine } from '@hivemind/
 import { globalOptions, type OptionRow, type OptionTable, parsedBy, usageError } from '@hivemind/command'
 import { jsonArgument, parsePairs, readText, splitWords } from '@hivemind/command/input'
 import type { Sink } from '@hivemind/command/output'
-import { issueInMessage } from '../compat.ts'
 import { warningOf } from '../warning-types.ts'
 
 export type Field = RoleCommands['commands'][number]['fields'][number]
@@ -234,12 +233,10 @@ function numberOf(text: string, unit: Unit | undefined, name: string, warnings: 
 
 /**
  * An error about a field of the input, with the name of its option instead.
- *
- * @param prefix - how a role of an earlier release begins such a message
  */
-export function inTermsOfOptions(error: unknown, prefix: string, options: readonly FieldOption[]): unknown {
+export function inTermsOfOptions(error: unknown, options: readonly FieldOption[]): unknown {
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ASK') return error
-  const issue = error.details.issue ?? issueInMessage(error.message, prefix)
+  const { issue } = error.details
   if (issue === undefined) return error
   const { field, names } = options.find(option => option.field.name === issue.field) ?? {}
   const unit = field === undefined ? undefined : unitOf(field)

@@ -4,7 +4,6 @@ import type { Client, Role, RoleCommands } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type AnyCommand, type CommandIo, destinationOf, dial, findAgent, type GlobalValues } from '@hivemind/command'
-import { lacksRoute } from '../compat.ts'
 import { commandOf } from './commands.ts'
 
 /** An agent on this node connects at once, or there is none. */
@@ -77,7 +76,7 @@ async function commandsOf(client: Client, role: string): Promise<TeamCommands> {
     }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    return lacksRoute(error) ? NO_COMMANDS : { commands: [], silent: [{ role, problem: error.message }] }
+    return { commands: [], silent: [{ role, problem: error.message }] }
   }
 }
 

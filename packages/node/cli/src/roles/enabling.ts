@@ -7,7 +7,7 @@ import { isOlder, type Loss } from '@hivemind/base'
 import { type Context, usageError } from '@hivemind/command'
 import { requireAccepted } from '@hivemind/command/input'
 import { isRow } from '@hivemind/command/roles'
-import { lacksField } from '../compat.ts'
+import { lacksField } from '../previous.ts'
 import { asEmpty } from './forecast.ts'
 import { isSameOrigin } from './source.ts'
 

@@ -6,7 +6,6 @@ import type { Client, Role } from '@hivemind/api'
 import { formatSize, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
-import { lacksCodeDistribution, lacksRoute } from '../compat.ts'
 import type { PackedRole } from './pack-role.ts'
 
 export type RoleSource = Role['source']
@@ -68,11 +67,6 @@ export async function distributeSource(
     await sendArchive(context, client, packed, dryRun)
     for (const note of packed.notes) context.progress.hint(note)
     return { type: 'archive', at: packed.sha256, packedFrom: path }
-  } catch (error) {
-    if (isTarball || !lacksCodeDistribution(error)) throw error
-    const reason = lacksRoute(error) ? 'the agent runs an older release' : error.message
-    context.progress.hint(`The code is not distributed, and must be at ${path} on every node: ${reason}.`)
-    return inPlaceSource
   } finally {
     context.progress.clear()
   }

@@ -3,7 +3,7 @@
 import type { Client, Role } from '@hivemind/api'
 import { canonical, type DeclaredImpact, LIMITS, type Warning } from '@hivemind/base'
 import { isRow } from '@hivemind/command/roles'
-import { skipsOfOlderAgent } from '../compat.ts'
+import { skipsOfOlderAgent } from '../previous.ts'
 import { warningOf } from '../warning-types.ts'
 import { jobsLosingAction } from './cron-forecast.ts'
 import { asEmpty } from './forecast.ts'

@@ -6,9 +6,7 @@ import { text } from 'node:stream/consumers'
 import { newAccessToken, newLogin, READ_ONLY_HEADER } from '@hivemind/api'
 import { ConsoleProxy } from '@hivemind/command/console'
 import t, { type Test } from 'tap'
-import { problem } from '../answering.ts'
 import { directory } from '../directory.ts'
-import { withAgent } from '../with-agent.ts'
 
 type Headers = Readonly<Record<string, string>>
 interface Seen {
@@ -185,9 +183,4 @@ t.test('an error of the agent reaches the page, and does not end its session', a
   t.match(await errorOf('/v1/status?status=401'), { status: 403, hint: /hivemind auth login/ })
   stopAgent()
   t.match(await errorOf('/v1/status'), { code: 'HIVE_AGENT_UNREACHABLE' })
-})
-
-t.test('the command says that an agent of an earlier release has no console', async t => {
-  const old = { 'access-show': () => ({ problem: problem({ code: 'HIVE_API_BAD_REQUEST', status: 400 }) }) }
-  t.match(await withAgent(t, old, ['ui']), { err: /this agent has no console[\s\S]*Upgrade it/ })
 })

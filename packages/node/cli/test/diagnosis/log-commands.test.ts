@@ -200,9 +200,7 @@ t.test('log show shows every field of an entry', async t => {
   t.match(out, /cause +811/)
 })
 
-const NO_INDEX: Answers = { 'log-search': () => ({ problem: problem({ code: 'HIVE_API_NO_ROUTE', status: 404 }) }) }
-
-t.test('log search filters by time, actor and object, also with an agent that has no index', async t => {
+t.test('log search filters by time', async t => {
   const items = [
     row(1, { at: '2026-01-01T00:00:00.000Z', actor: 'person:ann', payload: { member: '12D3Koob' } }),
     row(2, { actor: 'person:ann', payload: { member: '12D3Koob' } }),
@@ -211,9 +209,7 @@ t.test('log search filters by time, actor and object, also with an agent that ha
   ]
   const answers: Answers = {
     ...usual,
-    ...NO_INDEX,
-    'log-read': () => ({ items, page: { first: 1, next: 5, end: 4 } }),
-    'resource-list': () => ({ items: [] })
+    'log-read': () => ({ items, page: { first: 1, next: 5, end: 4 } })
   }
   const found = async (...words: readonly string[]): Promise<string> => {
     const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '-o', 'json']
@@ -223,18 +219,8 @@ t.test('log search filters by time, actor and object, also with an agent that ha
       .join()
   }
   t.equal(await found(), '2,3,4')
-  for (const [actor, indexes] of Object.entries({
-    ann: '2,3,4',
-    'person:': '2,3,4',
-    '@b': '3',
-    'person:ann': '2,4',
-    'person:anna': '3',
-    'person:anna@b': '3'
-  }))
-    t.equal(await found('--actor', actor), indexes, actor)
   const { out } = await withAgent(t, answers, ['log', 'search', '--since', '2026-01-02T00:00:00Z'])
   t.match(out, /person:anna@b .*\(reason: moved\)/)
-  t.equal(await found('--actor', 'person:ann', '--object', 'b'), '2', 'a node is found by its name')
   t.equal(await found('-n', '1'), '4')
   t.equal(await found('--until', '2026-01-02T00:00:01Z'), '')
 })
@@ -257,33 +243,4 @@ t.test('log search follows the pages of the index, and reads no entries itself',
     { query: { object: 'ada', ids: 'R1' } }
   )
   t.ok(asked.every(({ route, query }) => route !== 'log-read' || query['tail'] === '1'))
-})
-
-t.test('log search finds who removed a node or a resource', async t => {
-  const items = [
-    row(1, { kind: 'decision', type: 'resource-created', payload: { id: 'R1', kind: 'route', name: 'shop' } }),
-    row(2, { kind: 'decision', type: 'resource-removed', payload: { id: 'R1', from: 1 } }),
-    row(3, { kind: 'decision', type: 'member-removed', payload: { member: '12D3Kooold' } })
-  ]
-  const state = (await withAgent(t, usual, ['debug', 'state', '-o', 'json'])).out
-  const tombstone = { id: '12D3Kooold', name: 'px-1', how: 'removed', index: 3, epoch: 3, reason: '' }
-  const answers: Answers = {
-    'log-read': () => ({ items, page: { first: 1, next: 4, end: 3 } }),
-    'resource-list': () => ({ items: [] }),
-    ...NO_INDEX,
-    'debug-state': () => ({ item: { ...JSON.parse(state).item, tombstones: [tombstone] } })
-  }
-  for (const [object, expected] of [
-    ['px-1', [3]],
-    ['shop', [1, 2]],
-    ['route/shop', [1, 2]]
-  ] as const) {
-    const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '--object', object, '-o', 'json']
-    const { out } = await withAgent(t, answers, search)
-    t.same(
-      JSON.parse(out).items.map(({ index }: { index: number }) => index),
-      expected,
-      object
-    )
-  }
 })

@@ -48,11 +48,6 @@ t.test('an object that fails comes first, with its causes and the remedy of the 
   t.notOk(out.includes('\u001b'))
 })
 
-t.test('an agent of an older release is named as the reason', async t => {
-  const why = () => ({ problem: problem({ code: 'HIVE_API_NO_ROUTE', status: 404, exit: 2 }) })
-  t.match(await withAgent(t, { ...noRoles, why }, ['why', 'b']), { exit: 2, err: /older than 0.1.2.*log search/s })
-})
-
 t.test('a URL is tried as the key and the name of each route that may serve it', async t => {
   const why = () => ({ problem: problem({ code: 'HIVE_NOT_FOUND', status: 404, exit: 5 }) })
   const { exit, asked } = await withAgent(t, { ...noRoles, why }, ['why', 'https://shop.test/api?a=1'])

@@ -48,11 +48,9 @@ t.test('a read, a dry run and --detach wait for nothing', async t => {
     t.strictSame(await typed(t, line, lagging), [0], line)
 })
 
-t.test('a wait that fails is a warning, unless the agent is too old for it', async t => {
+t.test('a wait that fails is a warning', async t => {
   t.strictSame(await typed(t, 'shop open', () => ({ problem: problem({ detail: 'no quorum' }) })), [
     0,
     'warning: it is unknown whether all nodes have applied the change: no quorum'
   ])
-  const noRoute = problem({ code: 'HIVE_API_NO_ROUTE', status: 404, retry: 'no' })
-  t.strictSame(await typed(t, 'shop open', () => ({ problem: noRoute })), [0])
 })

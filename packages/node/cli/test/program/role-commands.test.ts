@@ -5,16 +5,11 @@ import { dirname, join, resolve } from 'node:path'
 import { BUILT_IN_COMMANDS, GLOBAL_OPTIONS } from '@hivemind/base'
 import { globalOptions } from '@hivemind/command'
 import t from 'tap'
-import { ALIASES } from '../../src/program/lookup.ts'
 import { commandOf } from '../../src/role-commands/commands.ts'
 import { type Answers, problem, role, teamRole } from '../answering.ts'
 import { withAgent } from '../with-agent.ts'
 
-t.test('aliases are reserved words, and no release reserves another one', async t => {
-  t.same(
-    Object.keys(ALIASES).filter(word => !BUILT_IN_COMMANDS.includes(word)),
-    []
-  )
+t.test('no release reserves another word', async t => {
   t.equal(BUILT_IN_COMMANDS.length, 56, 'a team may have used any other word; program/role-lookup.ts finds new ones')
   // These are younger than the commands of roles, and give way to theirs.
   t.same(

@@ -3,6 +3,7 @@ import { ran } from '../running.ts'
 
 /** Invalid command lines, with their message and hint. */
 const LINES: ReadonlyArray<readonly [words: readonly string[], message: RegExp, hint?: RegExp]> = [
+  [['nodes', 'list'], /no command "nodes"; did you mean "node"/],
   [['stauts'], /no command "stauts"; did you mean "status"/],
   [
     ['node', 'lst'],
@@ -47,9 +48,8 @@ for (const [words, message, hint] of LINES) {
   })
 }
 
-t.test('aliases of nouns and verbs work', async t => {
+t.test('aliases of verbs work', async t => {
   for (const words of [
-    ['nodes', 'list'],
     ['node', 'ls'],
     ['node', 'list']
   ]) {

@@ -9,7 +9,6 @@ import { ageText, fields, reasonOf, reasonOption, showReply, showWritten } from 
 import { routeOf } from '../../access/command-routes.ts'
 import { scopeText } from '../../access/permissions.ts'
 import { signIn, signOn } from '../../access/sign-in.ts'
-import { lacksField } from '../../compat.ts'
 import { warningOf } from '../../warning-types.ts'
 
 export const authLogin = defineCommand({
@@ -108,11 +107,7 @@ export const authCan = defineCommand({
     const command = await roleCommand(verb.toLowerCase(), object.toLowerCase(), context)
     const query = command === undefined ? routeOf(verb.toLowerCase(), object.toLowerCase()) : queryOf(command)
     const client: Client = await context.client()
-    const reply = await client.call('access-show', { query }).catch(async (error: unknown) => {
-      // Agents of 0.1.1 know no permissions of asks, and let operators send all.
-      if (!('needs' in query) || !lacksField(error)) throw error
-      return await client.call('access-show', { query: { route: query.route } })
-    })
+    const reply = await client.call('access-show', { query })
     const decision = (command && scopedDecision(command, reply.item)) ?? reply.item.decision
     const { allowed, reason } = decision ?? { allowed: false, reason: 'the agent returned no decision' }
     const note =

@@ -8,7 +8,7 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten } from '@hivemind/command/output'
 import { findLeftovers, printLeftovers } from '../../access/leftovers.ts'
-import { permissionIn, permissionOption, revokeTokensOf } from '../../access/permissions.ts'
+import { permissionIn, permissionOption } from '../../access/permissions.ts'
 
 const VALID_MS = 10 * 60_000
 
@@ -210,8 +210,6 @@ export const personRemove = defineCommand({
     const params = { name: `person/${name}` }
     const { item: person } = await client.call('resource-show', { params })
     const reply = await client.call('resource-remove', { params, query: reasonOf(reason) })
-    // Agents before 0.1.2 leave the tokens. They have ended, and the caller's own may be among them.
-    await revokeTokensOf(client, name, reason).catch(() => {})
     const report = await findLeftovers(client, person)
     const item = { ...reply.item, leftovers: report.leftovers }
     showWritten(context, { ...reply, item }, `removed ${name}`)

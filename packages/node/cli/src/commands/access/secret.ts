@@ -20,7 +20,6 @@ import {
 } from '@hivemind/command/output'
 import { recallRecoveryKey, saveRecoveryKey, showNextRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
 import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access/recovery-key-file.ts'
-import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { forecastSecret, listRoles } from '../../roles/forecast.ts'
 import { warningOf } from '../../warning-types.ts'
@@ -92,7 +91,7 @@ export const secretSet = defineCommand({
       )
     }
     if (isNewKey === false) recallRecoveryKey(context)
-    else showRecoveryKey(context, recoveryKey, isNewKey === undefined ? 'unknown' : 'new')
+    else showRecoveryKey(context, recoveryKey, 'new')
     return EXIT.ok
   }
 })
@@ -204,12 +203,12 @@ export const secretRotate = defineCommand({
   options: { 'recovery-key-file': newKeyFileOption, reason: reasonOption },
   async run({ options: { 'recovery-key-file': path, reason } }, context) {
     const client = await context.client()
-    const own = (await acceptsRecoveryKey(client)) ? newRecoveryKey() : null
+    const own = newRecoveryKey()
     const file = newKeyFile(path)
     // First, since the answer may be lost.
-    if (own !== null && file === undefined) await showNextRecoveryKey(context, own)
-    if (own !== null && file !== undefined) saveKey(own, file)
-    const body = { ...(own !== null && { recoveryKey: own }), ...reasonOf(reason) }
+    if (file === undefined) await showNextRecoveryKey(context, own)
+    else saveKey(own, file)
+    const body = { recoveryKey: own, ...reasonOf(reason) }
     const reply = await client.call('secret-rotate', { body }).catch(error => {
       file?.abandon(!(error instanceof HivemindError && error.details.changed === 'no'))
       throw withKeyAdvice(error, own, context, file)
@@ -226,8 +225,7 @@ export const secretRotate = defineCommand({
     if (recoveryKey !== own) showRecoveryKey(context, shown, 'new')
     if (unreadable.length > 0)
       context.progress.hint(`Set these secrets again, because their key is lost: ${unreadable.join(', ')}`)
-    const next = own === null ? 'Run the command again' : 'The leader goes on'
-    if (left.length > 0) context.progress.hint(`${next}; these still need the old key: ${left.join(', ')}`)
+    if (left.length > 0) context.progress.hint(`The leader goes on; these still need the old key: ${left.join(', ')}`)
     if (left.length > 0) return EXIT.failure
     for (const afterRotation of await ROLE_CLIENTS.extensionsOf('secret rotate')) {
       const code = await afterRotation(context)
@@ -248,12 +246,7 @@ function saveKey(key: string, file: RecoveryKeyFile): void {
 }
 
 /** Say which key to keep after a failure. */
-function withKeyAdvice(
-  error: unknown,
-  key: string | null,
-  { output, calls }: Context,
-  file?: RecoveryKeyFile
-): unknown {
+function withKeyAdvice(error: unknown, key: string, { output, calls }: Context, file?: RecoveryKeyFile): unknown {
   if (!(error instanceof HivemindError)) return error
   const { details } = error
   const place = file === undefined ? (output.form === 'table' ? 'above' : key) : `in ${file.path}`
@@ -261,10 +254,8 @@ function withKeyAdvice(
   const hint =
     details.changed === 'no'
       ? `${details.hint} The old recovery key is still valid.`
-      : key === null
-        ? 'Run the command again: the cluster may be using a key that was not shown.'
-        : `Keep the old key and ${named}. If the rotation has begun, the leader finishes it; hivemind backup verify ` +
-          '--recovery-key-file shows which key a new backup needs.'
+      : `Keep the old key and ${named}. If the rotation has begun, the leader finishes it; hivemind backup verify ` +
+        '--recovery-key-file shows which key a new backup needs.'
   calls.ownHint = hint
   return new HivemindError({ ...details, hint }, { cause: error })
 }

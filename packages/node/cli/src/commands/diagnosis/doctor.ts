@@ -63,7 +63,7 @@ export const doctor = defineCommand({
   }
 })
 
-/** Clusters of release 0.1.0 let every member change everything. */
+/** The stored policy of an early cluster lets every member change everything. */
 function rightsCheck(settings: readonly Setting[]): Check {
   const mayAll = settings.some(({ key, value }) => key === 'members.write' && value === 'all')
   return check('cluster', [

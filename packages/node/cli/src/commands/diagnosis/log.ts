@@ -1,6 +1,6 @@
 /** `hivemind log`: appends to the replicated log, and reads, searches and exports its entries. */
 import { once } from 'node:events'
-import { type Client, eventJson, isActor, isObject, type LogRow, resourceIn, textsIn } from '@hivemind/api'
+import { type Client, eventJson, type LogRow } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, timeIn, usageError } from '@hivemind/command'
 import { jsonArgument } from '@hivemind/command/input'
@@ -19,7 +19,6 @@ import {
 import { appendLines } from '../../cluster/event-lines.ts'
 import { refuseIgnoredInput } from '../../cluster/event-mistakes.ts'
 import { EventSender } from '../../cluster/event-sender.ts'
-import { lacksRoute } from '../../compat.ts'
 import { type LogRange, readLatestOfType, readRange, SEARCHED_ENTRIES_MAX } from '../../terminal/log-pages.ts'
 import { contactText, rowText, typeText } from '../../terminal/log-text.ts'
 
@@ -218,13 +217,7 @@ export const logSearch = defineCommand({
     }
     const isInTime = ({ at }: LogRow): boolean => at !== null && Date.parse(at) >= from && Date.parse(at) <= to
     const search = { ...range, actor, object, number, isInTime }
-    const items =
-      actor === '' && object === ''
-        ? await scan(context, search)
-        : await lookUp(context, search).catch(async (error: unknown) => {
-            if (!lacksRoute(error)) throw error
-            return await scan(context, search)
-          })
+    const items = actor === '' && object === '' ? await scan(context, search) : await lookUp(context, search)
     context.progress.clear()
     if (context.io.stop.aborted) return EXIT.interrupted
     const { meta } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
@@ -286,38 +279,17 @@ async function lookUp({ client, io, progress }: Context, { number, isInTime, ...
   return found.slice(0, number).reverse()
 }
 
-/** Read all entries. */
-async function scan(context: Context, { from, through, actor, object, number, isInTime }: Search): Promise<Match[]> {
+/** Read all entries of the time range. */
+async function scan(context: Context, { from, through, number, isInTime }: Search): Promise<Match[]> {
   const client = await context.client()
-  const names = object === '' ? null : await namesOf(client, object)
-  const found: Match[] = []
+  let found: Match[] = []
   for (let next = from; next <= through && !context.io.stop.aborted;) {
     const { items, page } = await readPage(client, next, PAGE)
-    for (const row of items) {
-      // A resource that was removed since is known only from the entries that created or changed it.
-      const resource = row.kind === 'event' ? null : resourceIn(row.type, row.payload)
-      if (resource !== null && isObject(resource, object)) names?.add(resource.id)
-      const isAbout = names === null || textsIn(row.payload).some(text => names.has(text))
-      if (isAbout && isInTime(row) && isActor(row.actor ?? '', actor)) found.push(row)
-      if (found.length > number) found.shift()
-    }
     if (items.length === 0) break
+    found = [...found, ...items.filter(isInTime)].slice(-number)
     next = page.next
   }
   return found
-}
-
-/** An object and its IDs: entries name some things by their ID. */
-async function namesOf(client: Client, object: string): Promise<Set<string>> {
-  const [
-    members,
-    {
-      item: { tombstones }
-    },
-    { items: resources }
-  ] = await Promise.all([client.members(), client.call('debug-state'), client.call('resource-list')])
-  const nodes = [...members, ...tombstones].filter(({ name }) => name === object)
-  return new Set([object, ...[...nodes, ...resources.filter(one => isObject(one, object))].map(({ id }) => id)])
 }
 
 /**

@@ -14,7 +14,6 @@ import {
   showOrWatch,
   showWritten
 } from '@hivemind/command/output'
-import { explainOldAgent } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
 export const problems = defineCommand({
@@ -44,15 +43,11 @@ export const problems = defineCommand({
     return await showOrWatch(
       context,
       async () => {
-        const reply = await client.call('problem-list').catch(explainOldAgent('0.1.2', 'knows no problems'))
+        const reply = await client.call('problem-list')
         const { apps } = reply
         const status = apps === undefined ? await client.call('status') : undefined // It is closed to deployers.
-        const past =
-          since === null
-            ? null
-            : await client
-                .call('problem-history', { query: { since } })
-                .catch(explainOldAgent('0.1.3', 'keeps no history of problems'))
+        const past = since === null ? null : await client.call('problem-history', { query: { since } })
+
         const items = await withRoleErrors(context, await diagnose(context, reply.items))
         const complete = reply.complete && past?.complete !== false
         exit = complete ? EXIT.ok : EXIT.degraded

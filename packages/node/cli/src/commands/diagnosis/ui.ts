@@ -11,7 +11,6 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { EXIT } from '@hivemind/base'
 import { type Context, defineCommand, destinationOf, temporaryDirectory, usageError } from '@hivemind/command'
-import { explainMissingConsole } from '../../compat.ts'
 
 const PORT_MAX = 65_535
 
@@ -35,9 +34,7 @@ export const ui = defineCommand({
     const { ConsoleProxy } = await import('@hivemind/command/console')
     const {
       item: { node, actor }
-    } = await (await context.client())
-      .call('access-show', { query: { route: 'change-follow' } })
-      .catch(explainMissingConsole)
+    } = await (await context.client()).call('access-show', { query: { route: 'change-follow' } })
     const { addr, ...credentials } = await destinationOf(location, io.env, context.globals.timeout, io.stop)
     const onLink = (next: string): void => progress.print(`The link has been used. To sign in again: ${next}`)
     const proxy = await ConsoleProxy.open({ addr, credentials, writes, listen: port, onLink })

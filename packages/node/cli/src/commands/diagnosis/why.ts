@@ -5,10 +5,7 @@ import { type Context, defineCommand } from '@hivemind/command'
 import type { WhyExtension } from '@hivemind/command/clients'
 import { type Answer, explanationsText, localZone, withRoleErrors } from '@hivemind/command/health'
 import { resultOf, showOrWatch } from '@hivemind/command/output'
-import { explainOldAgent } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
-
-const OLD_AGENT_HINT = 'Ask an upgraded node, or use: hivemind log search --object NAME.'
 
 export const why = defineCommand({
   name: 'why',
@@ -33,7 +30,7 @@ export const why = defineCommand({
     const extensions = await ROLE_CLIENTS.extensionsOf('why')
     const names = [object, ...extensions.flatMap(({ objectNames }) => objectNames?.(object) ?? [])]
     return await showOrWatch(context, async () => {
-      const reply = await askWhy(client, names).catch(explainOldAgent('0.1.2', 'cannot tell why', OLD_AGENT_HINT))
+      const reply = await askWhy(client, names)
       const items = await Promise.all(
         reply.items.map(
           async one => await withLoggedErrors(context, await withAdvice(context, one, extensions), extensions)

@@ -121,7 +121,6 @@ export const epochBump = defineCommand({
     const requireApproval = options['require-approval']
     const effect = `increase the epoch from ${from} to ${from + 1}${requireApproval ? ', and shut out all absent nodes' : ''}`
     await confirm(context, options.yes, String(from + 1), effect)
-    // Agents of 0.1.3 refuse the field, even if it is false.
     const body = { from, ...(requireApproval && { requireApproval }), ...reasonOf(options.reason) }
     const reply = await client.call('epoch-bump', { body })
     const { epoch, shutOut = [] } = reply.item

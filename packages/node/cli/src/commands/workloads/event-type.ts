@@ -15,11 +15,9 @@ import {
   showWritten,
   yesOption
 } from '@hivemind/command/output'
-import { explainOldAgent } from '../../compat.ts'
 import { warningOf } from '../../warning-types.ts'
 
 const TYPE = { name: 'TYPE', about: 'A declared type of events.' } as const
-const explainAge = explainOldAgent('0.1.7', 'does not support declared event types')
 
 function authorsText({ needs, role }: DeclaredEventType): string {
   switch (needs) {
@@ -45,7 +43,7 @@ export const eventTypeList = defineCommand({
   async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
-      const reply = await client.call('event-type-list').catch(explainAge)
+      const reply = await client.call('event-type-list')
       return resultOf(reply, style =>
         renderTable(
           {
@@ -82,7 +80,7 @@ export const eventTypeShow = defineCommand({
   async run({ operands: [type = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
-      const reply = await client.call('event-type-show', { params: { type } }).catch(explainAge)
+      const reply = await client.call('event-type-show', { params: { type } })
       const { role, enabled, restrictedIndex, producers, consumers, declaredIndex, schema } = reply.item
       const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
       const tokens = producerTokensOf(reply.item, items, Date.now())
@@ -120,7 +118,7 @@ export const eventTypeRemove = defineCommand({
   options: { reason: reasonOption, yes: yesOption },
   async run({ operands: [type = ''], options: { reason, yes } }, context) {
     const client = await context.client()
-    const { item } = await client.call('event-type-show', { params: { type } }).catch(explainAge)
+    const { item } = await client.call('event-type-show', { params: { type } })
     // The leader refuses to remove the declaration of an enabled role.
     if (!item.enabled) {
       await announce(context, warningOf('confirmed-effect', lostByRemoving(item)), { yes: true })

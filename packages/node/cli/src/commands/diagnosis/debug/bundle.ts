@@ -17,7 +17,6 @@ import { readIfAny } from '@hivemind/system'
 import { readAgentLog } from '@hivemind/system/agent-log'
 import { localChecks } from '../../../agent/local-checks.ts'
 import { writeArchive } from '../../../archive.ts'
-import { lacksDebugReport } from '../../../compat.ts'
 import { VERSION } from '../../../version.ts'
 import { FIELDS, NEVER_INCLUDED, NODES_MAX, pickFields } from './bundle-fields.ts'
 
@@ -300,11 +299,7 @@ async function collectHost(bundle: BundleContents, call: Call, name: string, pat
 
 async function collectReport(bundle: BundleContents, call: Call, node: string, folder: string): Promise<void> {
   await bundle.attempt(folder, async () => {
-    const reply = await call('debug-report', { query: { node } }).catch((error: unknown) => {
-      if (!lacksDebugReport(error)) throw error
-      bundle.lack(folder, 'an agent is older than 0.1.2; run the command on that node for its log')
-    })
-    if (reply === undefined) return
+    const reply = await call('debug-report', { query: { node } })
     const { status, state, peers, metrics, log } = reply.item
     bundle.add(`${folder}status.json`, 'The status as seen by this node.', pickFields(status, FIELDS.status))
     bundle.add(`${folder}state.json`, 'Indexes, hashes and leaders by term.', pickFields(state, FIELDS.state))

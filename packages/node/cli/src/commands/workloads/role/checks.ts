@@ -11,9 +11,6 @@ type Examined = Reply<'role-describe'>['item'] | HivemindError
 /** Warn at three quarters of the memory limit. */
 const RSS_WARNING_BYTES = 384 * 1024 * 1024
 
-/** Agents up to 0.1.3 do not say whether a role makes progress, and most roles finish in seconds. */
-const RECONCILE_WARNING_MS = 60_000
-
 /** @param holder - the process to check instead of the one on this node */
 export const roleChecks = (role: Role, examined: Examined, status: Status, holder: RoleNode | null): Check[] =>
   [
@@ -146,16 +143,7 @@ const isFailing = ({ state, problem }: NonNullable<Role['here']>): boolean =>
 /** The process on one node. */
 function processChecks({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[] {
   if (here === null) return [['here', 'ok', 'not running on this node']]
-  const {
-    state,
-    crashes,
-    lastEnd,
-    problem,
-    rssBytes,
-    words,
-    reconcilingMs,
-    stalled = reconcilingMs > RECONCILE_WARNING_MS
-  } = here
+  const { state, crashes, lastEnd, problem, rssBytes, words, reconcilingMs, stalled = false } = here
   return [
     [
       'here',
@@ -192,7 +180,7 @@ export async function holderOf(context: Context, { name, here, holding }: Role):
   const isHere = here !== null && here.fence !== null
   if (names.length === 0 || (isHere && (names.length === 1 || isFailing(here)))) return null
   const { nodes } = await readRoleNodes(await context.client(), name)
-  const holders = (nodes ?? []).filter(({ node }) => names.includes(node))
+  const holders = nodes.filter(({ node }) => names.includes(node))
   return holders.find(one => one.here !== null && isFailing(one.here)) ?? (isHere ? null : (holders[0] ?? null))
 }
 

@@ -19,7 +19,6 @@ import {
   yesOption
 } from '@hivemind/command/output'
 import { codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
-import { knowsProblems } from '../../../compat.ts'
 import { sendUpdate } from '../../../roles/enabling.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
 import { reportSuccessors } from '../../../roles/handovers.ts'
@@ -250,7 +249,7 @@ export const roleDoctor = defineCommand({
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const status = await client.status()
-    const problems = knowsProblems(status) ? (await client.call('problem-list')).items : []
+    const { items: problems } = await client.call('problem-list')
     const items = [
       ...roleChecks(role, await describeCode(context, name), status, await holderOf(context, role)),
       ...problems.filter(problem => problem.role === name).map(problemCheck)

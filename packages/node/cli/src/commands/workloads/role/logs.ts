@@ -3,7 +3,6 @@ import type { RoleMessage, RoleNode } from '@hivemind/api'
 import { defineCommand, timeIn } from '@hivemind/command'
 import { printable, resultOf, showOrWatch } from '@hivemind/command/output'
 import { roleMessageLines } from '@hivemind/command/roles'
-import { lacksField } from '../../../compat.ts'
 
 /** Messages of each node. A node keeps fewer than `all`. */
 const MESSAGES = { latest: 100, all: 10_000 } as const
@@ -40,15 +39,12 @@ export const roleLogs = defineCommand({
     const query = { on, since, messages: since === undefined ? MESSAGES.latest : MESSAGES.all }
     const client = await context.client()
     return await showOrWatch(context, async () => {
-      const reply = await client.call('role-nodes', { params, query }).catch(async (error: unknown) => {
-        if (!lacksField(error)) throw error
-        return await client.call('role-nodes', { params, query: { on } }) // An agent before 0.1.4.
-      })
+      const reply = await client.call('role-nodes', { params, query })
       const limited = reply.items.filter(({ messages, problem }) => messages === undefined && problem === undefined)
       if (limited.length > 0 && !context.globals.watch) {
         context.progress.hint(
           `(of ${limited.map(({ node }) => node).join(', ')} only the last printed lines, whatever ` +
-            'their age: all messages need an operator who is signed in, a voter that answers, and release 0.1.4)'
+            'their age: all messages need an operator who is signed in, and a voter that answers)'
         )
       }
       const lines = reply.items.flatMap(row => linesOf(row, options).map(line => printable(`${row.node}: ${line}`)))

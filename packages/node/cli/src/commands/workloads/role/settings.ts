@@ -21,7 +21,6 @@ import {
   tryAccepting
 } from '@hivemind/command/input'
 import { isRow } from '@hivemind/command/roles'
-import { skipTrial } from '../../../compat.ts'
 import { amountOf } from '../../../role-commands/options.ts'
 import type { NextVersion as Written } from '../../../roles/version-forecast.ts'
 
@@ -148,8 +147,7 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
   const keys = Object.keys(parsePairs('--set', set))
   const asks = options.yes === false && !dryRun && canAsk(context)
-  const trial =
-    keys.length > 0 || dryRun || asks ? await tryWrite(write).catch(error => skipTrial(error, dryRun)) : null
+  const trial = keys.length > 0 || dryRun || asks ? await tryWrite(write) : null
   const tried = trial?.result
   const kept = tried?.item.role.config
   const ignored = keys.find(key => kept !== undefined && valueAt(kept, key) === undefined)

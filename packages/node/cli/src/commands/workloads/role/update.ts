@@ -11,7 +11,6 @@ import { type Context, errorOf, usageError } from '@hivemind/command'
 import { announce, confirm, splitWords, tryAccepting } from '@hivemind/command/input'
 import { dryRunOf, reasonOf, showWritten } from '@hivemind/command/output'
 import { awaitReady, codeNote } from '@hivemind/command/roles'
-import { lacksRoute } from '../../../compat.ts'
 import { departureOf, isChosen, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
 import { distributeSource, type RoleSource, type SourceOptions } from '../../../roles/source.ts'
@@ -75,10 +74,7 @@ export async function previousOf(
 ): Promise<{ readonly source: RoleSource; readonly config: Role['config'] }> {
   const { name, source, previous } = role
   if (previous != null) return { source: previous.source, config: previous.config }
-  const config = await earlierSettings(await context.client(), role).catch((error: unknown) => {
-    if (lacksRoute(error)) return null
-    throw error
-  })
+  const config = await earlierSettings(await context.client(), role)
   if (config !== null) return { source, config }
   const problem = `no earlier version of ${name} is kept, and this node's log has no earlier settings for this version`
   throw new HivemindError(
