@@ -7,7 +7,6 @@
 
 import type { Client, NewEvent, RouteName, RoutePermission } from '@hivemind/api'
 import { type ErrorDetails, HivemindError, type Warning } from '@hivemind/base'
-import { omitsTokenPermission } from './compat.ts'
 import { warningOf } from './warning-types.ts'
 
 type Access = Pick<typeof import('@hivemind/api'), 'permissionOf' | 'PATHS'>
@@ -135,7 +134,6 @@ export class CallRecord {
     const reply = await client.call('access-show', {}, { deadlineMs: ACCESS_MS }).catch(() => null)
     if (reply === null) return
     const { actor: account, node, votes, token } = reply.item
-    if (omitsTokenPermission(token) && !votes) return
     const permission = token?.permission ?? 'none'
     const rank = RANKS.indexOf(permission === 'deployer' || permission === 'producer' ? 'viewer' : permission)
     this.#socket = { account, node, votes, rank }

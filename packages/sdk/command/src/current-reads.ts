@@ -7,7 +7,7 @@
  */
 import type { Client, Meta } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { catchUpThroughLog, lacksCurrentAccess } from './compat.ts'
+import { catchUpThroughLog, lacksCurrentAccess } from './previous.ts'
 
 type Paths = Pick<typeof import('@hivemind/api'), 'PATHS'>
 

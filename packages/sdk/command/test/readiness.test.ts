@@ -7,8 +7,7 @@ const ROLE = { name: 'dns', holdingCount: 1, holding: [], bootstrapRequires: [],
 
 for (const [title, row, expected] of [
   ['an unreachable holder is not awaited, whatever the message', { problem: 'gone', isUnreachable: true }, 'ready'],
-  ['any other silent holder is awaited', { problem: 'the network is unreachable', isUnreachable: false }, 'starting'],
-  ['the message of an older agent is understood', { problem: 'b is unreachable' }, 'ready']
+  ['any other silent holder is awaited', { problem: 'the network is unreachable', isUnreachable: false }, 'starting']
 ] as const) {
   t.test(title, async t => {
     t.equal(readinessOf(ROLE, [{ node: 'b', here: null, ...row }]).state, expected)

@@ -81,7 +81,7 @@ export interface Leftover {
 export interface DrainForecast {
   /** The guests that fit nowhere else. */
   readonly stranded: ReadonlyArray<{ readonly name: string; readonly reason: string }>
-  /** The guests that fit elsewhere, but cannot leave now. Absent up to release 0.1.4, like `losses`. */
+  /** The guests that fit elsewhere, but cannot leave now. */
   readonly delayed?: DrainForecast['stranded']
   /** The services that never leave, because they have data in these paths of the node. Absent if there are none. */
   readonly tied?: ReadonlyArray<{ readonly title: string; readonly paths: readonly string[] }>

@@ -88,7 +88,7 @@ export class ConsoleProxy {
       this.#sessions.end(token)
       return sendDone(response)
     }
-    // The agent decides what a viewer may do. But one that was rolled back to 0.1.1 would carry out a write.
+    // The agent decides what a viewer may do. A write does not even reach it.
     if (method !== 'GET' && !this.#writes)
       throw forbidden('this console is read-only', 'For a console that can change the cluster: hivemind ui --write.')
     // Only a body with a length is passed on, and a call without its body would mean something else.

@@ -115,7 +115,7 @@ function errorIn(status: number, headers: IncomingHttpHeaders, rights: Rights): 
       )
 }
 
-export const noConsole = (): HivemindError =>
+const noConsole = (): HivemindError =>
   new HivemindError(
-    errorOf('HIVE_API_NO_ROUTE', 'this agent has no console', { hint: 'Upgrade it to release 0.1.2 or later.' })
+    errorOf('HIVE_API_NO_ROUTE', 'this agent has no console', { hint: 'Upgrade it, or connect to another node.' })
   )

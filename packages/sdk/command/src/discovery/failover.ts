@@ -8,7 +8,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, connect, errorOf, type VoterPort } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { lacksVoterPorts } from '../compat.ts'
 import type { Gateway, NamedContext } from './contexts.ts'
 import type { Environment } from './discovery.ts'
 import { proxyOption } from './http-proxy.ts'
@@ -137,7 +136,7 @@ async function learnVoters(answer: Answer, context: Gateway, known: KnownVoters)
     return { voters, learnedAt: Date.now(), own: { id, isExcluded } }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    return lacksVoterPorts(error) ? { learnedAt: Date.now() } : {}
+    return {}
   }
 }
 

@@ -28,9 +28,7 @@ function countLines(report: ShadowReport): readonly string[] {
 
 /** The text ends with the verdict, without a newline. */
 export function shadowReportText(report: ShadowReport, style: Style): string {
-  const { verdict, reason, differences, noise, times, behind, problems } = report
-  // A balancer of 0.1.2 answers without these.
-  const { paths = [], unjudgedFields = [], slowerPaths = [] } = report
+  const { verdict, reason, differences, noise, times, behind, problems, paths, unjudgedFields, slowerPaths } = report
   const table = (titles: readonly string[], rows: ReadonlyArray<ReadonlyArray<string | number>>): string =>
     rows.length === 0 ? '' : renderTable({ columns: titles.map(title => ({ title })), rows, empty: '' }, style)
   const notes = [

@@ -65,7 +65,7 @@ export function showWritten(
 
 export const checkOption = { kind: 'flag', about: 'Check the command without changing anything.' } as const
 
-/** The field `dryRun` of a request. It is left out when it is false, because agents of 0.1.0 refuse it. */
+/** The field `dryRun` of a request. It is left out when it is false. */
 export const dryRunOf = (dryRun: boolean): { readonly dryRun?: true } => (dryRun ? { dryRun } : {})
 
 /** The error in a problem document. */

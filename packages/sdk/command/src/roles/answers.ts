@@ -16,7 +16,7 @@ export const onOption = {
 type Asked = Pick<RoleRequest, 'on' | 'reason' | 'dryRun'>
 
 /**
- * The answer of a role as a result. A list is in `items`, and also in `item`, where release 0.1.1 had it. An object
+ * The answer of a role as a result. A list is in `items`, and also in `item`, where scripts read it too. An object
  * gains the log position of its write, but its own fields take precedence.
  */
 export const answerResult = (

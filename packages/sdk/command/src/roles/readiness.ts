@@ -2,7 +2,6 @@
 import type { Client, Role, RoleNode } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { answersOnlyLocally, cannotAskHolders, isUnreachableHolder, revisionOn } from '../compat.ts'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 
 const POLL_MS = 150
@@ -36,8 +35,8 @@ export function readinessOf(role: Role, nodes: readonly RoleNode[]): Readiness {
     }
   }
   const lost = new Set(role.holding.flatMap(holder => (holder.reachable ? [] : [holder.name])))
-  const asked = nodes.filter(row => !lost.has(row.node) && !isUnreachableHolder(row) && !answersOnlyLocally(row))
-  const current = asked.map(row => ({ ...row, here: revisionOn(row, revision) < revision ? null : row.here }))
+  const asked = nodes.filter(row => !lost.has(row.node) && row.isUnreachable !== true)
+  const current = asked.map(row => ({ ...row, here: (row.here?.revision ?? revision) < revision ? null : row.here }))
   const unready = current.filter(({ here }) => here?.state !== 'ready')
   if (unready.length === 0 && nodes.length > 0)
     return { state: 'ready', isFinal: true, lines: asked.length === 0 ? [] : [`${name} is ready on ${namesOf(asked)}`] }
@@ -79,17 +78,13 @@ const secretAwaitedOn = (row: RoleNode): string | undefined =>
 const namesOf = (nodes: readonly RoleNode[]): string =>
   nodes.length > 5 ? `${nodes.length} nodes` : nodes.map(({ node }) => node).join(', ')
 
-/** Read a role and its state on each holder. `nodes` is null for an agent of 0.1.0, which cannot ask holders. */
-export async function readRoleNodes(
-  client: Client,
-  name: string
-): Promise<{ role: Role; nodes: readonly RoleNode[] | null }> {
+/** Read a role and its state on each holder. */
+export async function readRoleNodes(client: Client, name: string): Promise<{ role: Role; nodes: readonly RoleNode[] }> {
   const { item: role } = await client.call('role-show', { params: { name } })
   try {
     return { role, nodes: (await client.call('role-nodes', { params: { name } })).items }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    if (cannotAskHolders(error)) return { role, nodes: null }
     // The role has no holder yet, or too many to ask them all. In the second case, one holder stands for all.
     const on = role.holding.find(({ reachable }) => reachable)?.name
     if (on === undefined || error.code === 'HIVE_ROLE_ELSEWHERE') return { role, nodes: [] }
@@ -118,7 +113,6 @@ export async function awaitReady(
   for (let [state, sinceMs] = ['', beganMs]; ;) {
     const read = on === undefined ? readRoleNodes(client, name) : readRoleOn(client, name, on)
     const { role = null, nodes = [] } = (await read.catch(ignoreTemporary)) ?? {}
-    if (nodes === null) return EXIT.ok
     const verdict: Readiness =
       role === null || role.revision < revision
         ? { state: 'starting', isFinal: false, lines: [`the agent does not report the state of ${name}`] }

@@ -79,7 +79,7 @@ export interface Advisory {
 
 const WARNINGS_DEADLINE_MS = 3_000
 
-/** @returns no warnings if the role is off, does not answer, or is of release 0.1.2; other checks report that */
+/** @returns no warnings if the role is off or does not answer; other checks report that */
 export async function askWarnings(client: Client, role: string): Promise<readonly Advisory[]> {
   try {
     const reply = await client.askRole({ role, ask: 'warnings', reads: true, deadlineMs: WARNINGS_DEADLINE_MS })
