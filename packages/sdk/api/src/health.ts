@@ -313,7 +313,7 @@ function problemReasons(summary: ProblemSummary): readonly Reason[] {
   ]
 }
 
-/** The worst groups of a status. An agent of release 0.1.2 knows no causes, so each of its problems stands alone. */
+/** The worst groups of a status. Without groups, each problem stands alone. */
 export const groupsOf = ({ groups, worst }: ProblemSummary): readonly ProblemGroup[] => groups ?? underCauses(worst)
 
 type Identity = Pick<ClusterProblem, 'role' | 'type' | 'object'>

@@ -22,7 +22,6 @@ export type {
   VmStatus,
   Vms
 } from './client/vms.ts'
-export * from './compat.ts'
 export * from './credentials/access-token.ts'
 export * from './credentials/join-token.ts'
 export * from './credentials/login-link.ts'
@@ -80,4 +79,5 @@ export type { Role, RoleConsumer, RoleHere, RoleUpdate } from './routes/workload
 export type { Task, TaskShown } from './routes/workloads/tasks.ts'
 export type { Meta, Problem, Written } from './schemas/envelope.ts'
 export type { Fact, FactKey, HostFacts } from './schemas/facts.ts'
+export * from './tunnel-support.ts'
 export type * from './types.ts'

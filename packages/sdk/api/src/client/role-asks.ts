@@ -73,7 +73,7 @@ export async function askRole(
     signal
   } = request
   const route = reads && !dryRun ? 'role-look' : 'role-ask'
-  const where = on === undefined ? {} : { on } // Agents of 0.1.0 refuse the field.
+  const where = on === undefined ? {} : { on }
   const params = { name, ask }
   const terms = {
     ...(reason !== undefined && { reason }),

@@ -49,7 +49,7 @@ export async function* followLog(
   for (let attempt = 0; !stop.aborted; attempt++) {
     let isInCursor = false
     try {
-      for await (const event of eventsIn(await openLog(transport, cursor, stop))) {
+      for await (const event of eventsIn(await open(transport, cursor.path(), 'text/event-stream', stop))) {
         isInCursor = true
         const row = cursor.take(event)
         isInCursor = false
@@ -63,19 +63,6 @@ export async function* followLog(
       if (isInCursor) throw fault // A function of the caller has failed, which no new connection mends.
     }
     if (!stop.aborted) await pause(retryDelayMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
-  }
-}
-
-/** An agent before 0.1.6 refuses the query as a whole, and is then followed by index. */
-async function openLog(transport: Transport, cursor: LogCursor, stop: AbortSignal): Promise<IncomingMessage> {
-  try {
-    return await open(transport, cursor.path(), 'text/event-stream', stop)
-  } catch (fault) {
-    if (!(fault instanceof HivemindError) || !fault.message.startsWith('query:')) throw fault
-    const path = cursor.plainPath()
-    if (path !== null) return await open(transport, path, 'text/event-stream', stop)
-    const message = 'this agent is older than 0.1.6, and cannot check a position'
-    throw new HivemindError({ ...fault.details, message, hint: 'Upgrade it, or ask an upgraded node.' })
   }
 }
 
@@ -97,11 +84,6 @@ class LogCursor {
     const from = this.#hasStarted && this.#position !== undefined ? undefined : this.#next
     const query = { from, after: this.#position, positions: 'true', type: this.#options.types?.join() }
     return requestFor('log-follow', { query }).path
-  }
-
-  /** The request for an agent that knows no positions; null if the caller relies on one. */
-  plainPath(): string | null {
-    return this.#options.after === undefined ? requestFor('log-follow', { query: { from: this.#next } }).path : null
   }
 
   /** @returns the entry for the caller, if the event has one; `gap` if the connection has left entries out */

@@ -340,7 +340,7 @@ function answerIn(reply: RoleReply): unknown {
   throw new TypeError('a query was answered with a stream')
 }
 
-/** The values of a streamed answer. A voter of release 0.1.1 that forwards a stream collects it into one list. */
+/** The values of a streamed answer. An answer that is not streamed has them in one list. */
 async function* valuesIn(reply: RoleReply): AsyncGenerator<unknown, void, void> {
   if (reply.type === 'reply') return yield* [reply.reply.item.answer].flat()
   for await (const { value, problem } of reply.rows) {

@@ -18,7 +18,7 @@ export interface JoinTokenText {
   readonly voters: readonly string[]
   /** Wall-clock milliseconds since 1970. */
   readonly expiresAt: number
-  /** Tags of the nodes that join with it; absent for none. Agents of 0.1.0 ignore them. */
+  /** Tags of the nodes that join with it; absent for none. */
   readonly tags?: Tags
 }
 

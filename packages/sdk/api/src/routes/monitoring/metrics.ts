@@ -45,7 +45,7 @@ const serviceInstance = z
     protocol: z.enum(['tcp', 'udp']),
     tags: z.array(z.string()),
     instance: z.string().optional().meta({ description: 'The ID of its guest, or of its registration.' }),
-    registered: z.boolean().optional().meta({ description: 'True if it comes from service register; since 0.1.7.' }),
+    registered: z.boolean().optional().meta({ description: 'True if it comes from service register.' }),
     standby: z.boolean().meta({ description: 'Whether it gets traffic only when no other instance is available.' }),
     health: z.enum(['unknown', 'passing', 'failing']),
     reason: z.string().meta({ description: 'Why its health check fails, if known.' })

@@ -66,7 +66,7 @@ const cronJob = z
     runs: count.meta({ description: 'Number of runs that added a task.' }),
     lastResult: result.optional().meta({
       description:
-        'The last run that succeeded or failed, scheduled or not, as long as its task is retained. Since 0.1.5.'
+        'The last run that succeeded or failed, scheduled or not, as long as its task is retained.'
     }),
     history: z
       .array(
@@ -75,7 +75,7 @@ const cronJob = z
           at: time,
           index,
           task: z.string(),
-          result: result.optional().meta({ description: 'Present while its task is kept. Since 0.1.5.' }),
+          result: result.optional().meta({ description: 'Present while its task is kept.' }),
           missed: count.meta({ description: 'Missed runs before this one that were skipped.' }),
           note: z.string().meta({ description: 'Why the run added no task, or an empty string.' })
         })

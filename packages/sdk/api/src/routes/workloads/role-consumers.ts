@@ -59,7 +59,7 @@ const consumerMoved = written
         }),
         followedUpThrough: entry.optional().meta({
           description:
-            'After a move backwards: events up to this entry do not produce follow-up events again. Since 0.1.7.'
+            'After a move backwards: events up to this entry do not produce follow-up events again.'
         }),
         replay: replay.optional().meta({ description: 'Set if its store has refused to go back. Since 0.1.8.' }),
         problem: z.string().meta({ description: 'Why it has not resumed; otherwise empty.' }),

@@ -188,10 +188,10 @@ const role = z
     eventTypes: z
       .array(z.object({ type: z.string(), needs: z.enum(EVENT_AUTHORS).nullable() }))
       .optional()
-      .meta({ description: 'The event types that it declares. Since 0.1.7.' }),
+      .meta({ description: 'The event types that it declares.' }),
     warnings: strings
       .optional()
-      .meta({ description: 'Likely mistakes in its definition; each completes "this role ...". Since 0.1.7.' }),
+      .meta({ description: 'Likely mistakes in its definition; each completes "this role ...".' }),
     templates: z
       .array(
         z.object({
@@ -267,7 +267,7 @@ const roleWritten = written
         description: 'The stored selector. Absent if it was applied only to the current members.'
       }),
       config: settings.optional().meta({ description: 'Its settings including defaults, if the request wrote them.' }),
-      actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
+      actions: strings.optional().meta({ description: 'The actions of the new version.' }),
       consumers: z
         .array(
           z.object({
@@ -279,10 +279,10 @@ const roleWritten = written
           })
         )
         .optional()
-        .meta({ description: 'The consumers of the new version. Since 0.1.6.' }),
+        .meta({ description: 'The consumers of the new version.' }),
       warnings: strings
         .optional()
-        .meta({ description: 'What the change means for events; each completes "this ...". Since 0.1.7.' }),
+        .meta({ description: 'What the change means for events; each completes "this ...".' }),
       kept: z.boolean().optional().meta({
         description: 'Its settings, account and nodes are kept while it is disabled, or were restored. Since 0.1.9.'
       }),
