@@ -1,4 +1,4 @@
-/** `@hivemind/role`: what the author of a role imports. `selectorIn` is the name of `parseSelector` in 0.1.0. */
+/** `@hivemind/role`: what the author of a role imports. Stored roles know `parseSelector` as `selectorIn`. */
 import './node-features.ts'
 
 export type { Impact, Loss, LossKind } from '@hivemind/base'

@@ -1,5 +1,4 @@
 /** `@hivemind/role/protocol`: the part of the SDK that the agent uses to talk to role processes. */
-export * from './compat.ts'
 export { FOLLOW_UP_REQUEST, followUpRequest, SEQUENCE_REQUEST, sequenceRequest } from './context/appends.ts'
 export {
   MEMBERSHIP_REQUEST,

@@ -26,7 +26,7 @@ export interface RemoveNodeOptions extends WriteOptions {
 }
 
 export interface NewJoinToken {
-  /** For `revokeToken`. Agents before 0.1.5 send none. */
+  /** For `revokeToken`. */
   readonly id?: string
   /** For `hivemind join --token`. The cluster stores only a hash of it, so it cannot be read again. */
   readonly token: string

@@ -25,7 +25,7 @@ const serviceFact = z.object({
   health: z.enum(['unknown', 'passing', 'failing']),
   reason: z.string().max(256).default(''),
   standby: z.boolean().default(false),
-  /** Set if it comes from `hivemind service register`. Nodes before release 0.1.7 do not say so. */
+  /** Set if it comes from `hivemind service register`. */
   registered: z.boolean().optional()
 })
 

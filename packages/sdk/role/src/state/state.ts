@@ -88,7 +88,7 @@ export interface RoleState<Resource = ResourceRow> {
   readonly degraded: boolean
   /**
    * What the enabled roles perform, by their manifests in the log. A capability that new code declares appears when the
-   * update of its role is complete, so it tells when a new format may be used. Agents before 0.1.3 send none.
+   * update of its role is complete, so it tells when a new format may be used.
    */
   readonly capabilities?: readonly string[] | undefined
   /** For a role that watches resources: names the history of the log. Each recovery and restore changes it. */

@@ -9,7 +9,7 @@ export interface Sample {
   readonly first: string[]
 }
 
-/** Release 0.1.5 reports no samples. Here each one is absent while it is empty. */
+/** Each sample is absent while it is empty. */
 export interface Copied {
   files: number
   bytes: number
