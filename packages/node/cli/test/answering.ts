@@ -53,6 +53,7 @@ export const member = (name: string, over: object = {}): object => ({
   addresses: ['127.0.0.1:7400'],
   version: '0.1.0',
   role: '',
+  roles: [],
   wanted: 'voter',
   raft: 'voter',
   condition: 'alive',
@@ -101,6 +102,7 @@ export const peer = (name: string, over: object = {}): object => ({
   condition: 'alive',
   match: 812,
   lag: 0,
+  connected: true,
   self: false,
   ...over
 })

@@ -36,7 +36,7 @@ export const isChosen = ({ members, selector }: Placement, node: Node): boolean 
 /** @param eligible - the nodes that may run the role afterwards. @returns null if every holder keeps it */
 export function departureOf(role: string, before: readonly Node[], eligible: readonly Node[]): Departure | null {
   const staying = new Set(eligible.map(({ id }) => id))
-  const nodes = before.filter(({ id, roles = [] }) => roles.includes(role) && !staying.has(id)).map(({ name }) => name)
+  const nodes = before.filter(({ id, roles }) => roles.includes(role) && !staying.has(id)).map(({ name }) => name)
   return nodes.length === 0 ? null : { nodes, isLast: eligible.every(({ condition }) => condition === 'unreachable') }
 }
 

@@ -277,7 +277,7 @@ function localTime(at: string, timeZone: string): string {
 }
 
 function jobText(style: Style, job: CronJob): string {
-  const { task, schedule, zone, paused, nextAt, nextRuns = [], overlaps, jitterMs, catchUp, runs } = job
+  const { task, schedule, zone, paused, nextAt, nextRuns, overlaps, jitterMs, catchUp, runs } = job
   const last = job.lastResult
   const where = task.any ? 'any node that holds the role' : task.members.join(', ') || 'every node that holds the role'
   return `${fields(style, [

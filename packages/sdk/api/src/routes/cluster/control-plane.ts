@@ -18,9 +18,7 @@ const controlPlanePeer = z
     }),
     lag: z.int().min(0).nullable().meta({ description: 'Number of missing entries; null if `match` is null.' }),
     self: z.boolean(),
-    connected: z.boolean().optional().meta({
-      description: 'Whether this agent has a connection to it. Releases before 0.1.5 do not send it.'
-    }),
+    connected: z.boolean().meta({ description: 'Whether this agent has a connection to it.' }),
     stalled: z.literal(true).optional().meta({ description: 'The node is running, but does not store entries.' }),
     cutOff: z
       .array(z.object({ id: nodeId, name: z.string() }))

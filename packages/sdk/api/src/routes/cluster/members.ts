@@ -31,10 +31,7 @@ const member = z
     role: z
       .string()
       .meta({ description: 'The label that it was given when it joined. The label does not start a role.' }),
-    roles: z
-      .array(z.string())
-      .optional()
-      .meta({ description: 'The roles that it holds; absent if the agent is older than 0.1.4.' }),
+    roles: z.array(z.string()).meta({ description: 'The roles that it holds.' }),
     tags: z
       .record(z.string(), z.string())
       .optional()

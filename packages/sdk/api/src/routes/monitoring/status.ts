@@ -30,10 +30,7 @@ const agentFacts = z
         used: z.boolean().meta({ description: 'Whether jobs and log entries use the new time.' })
       })
       .nullable()
-      .optional()
-      .meta({
-        description: 'Latest step of the system clock by ten seconds or more. Releases before 0.1.1 do not send it.'
-      })
+      .meta({ description: 'Latest step of the system clock by ten seconds or more.' })
   })
   .meta({ id: 'AgentFacts' })
 
@@ -105,7 +102,7 @@ export const status = z
       .string()
       .optional()
       .meta({ description: 'The IP address of the router of this node; absent unless it is behind NAT.' }),
-    problems: problemSummary.optional().meta({ description: 'Releases before 0.1.2 do not send it.' }),
+    problems: problemSummary.optional(),
     joinsWaiting: count,
     events: count,
     unknownEntries: count,

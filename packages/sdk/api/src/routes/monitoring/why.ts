@@ -38,7 +38,6 @@ const cause = clusterProblem
   .meta({ id: 'Cause' })
 export type Cause = z.output<typeof cause>
 
-/** An agent of release 0.1.2 sends none of the optional fields. */
 const explanation = z
   .object({
     object: z.string().meta({ description: 'KIND/NAME, or node/NAME.' }),

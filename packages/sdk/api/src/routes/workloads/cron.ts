@@ -55,9 +55,9 @@ const cronJob = z
     jitterMs: milliseconds,
     paused: z.boolean(),
     nextAt: time.nullable().meta({ description: 'Next scheduled run, without jitter; null while it is paused.' }),
-    nextRuns: z.array(time).optional().meta({
+    nextRuns: z.array(time).meta({
       description:
-        'Next scheduled runs: five when showing one job, one when listing jobs. Releases before 0.1.1 send none.'
+        'Next scheduled runs: five when showing one job, one when listing jobs.'
     }),
     actor: z.string(),
     addedIndex: index,
@@ -89,7 +89,7 @@ export type CronJob = z.output<typeof cronJob>
 const cronAdded = written
   .extend({
     job: z.object({ name: label }),
-    nextAt: time.optional().meta({ description: 'First scheduled run. Releases before 0.1.1 do not send it.' })
+    nextAt: time.optional().meta({ description: 'First scheduled run.' })
   })
   .meta({ id: 'CronJobAdded' })
 

@@ -49,7 +49,7 @@ const process = z
     pid: z.int().nullable(),
     ends: count.meta({ description: 'Number of consecutive times it exited within a minute of starting.' }),
     restarts: count.optional().meta({
-      description: 'Restarts after an exit, since it was last started on request. Nodes before 0.1.5 report none.'
+      description: 'Restarts after an exit, since it was last started on request.'
     }),
     problem: z.string(),
     endpoints: z.array(z.object({ name: z.string(), port: z.int() })),
