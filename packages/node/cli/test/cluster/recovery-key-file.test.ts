@@ -7,13 +7,7 @@ import { directory } from '../directory.ts'
 import { withAgent } from '../with-agent.ts'
 
 const rotate = async (t: Test, file: string, answer: NonNullable<Answers['secret-rotate']>, ...words: string[]) =>
-  await withAgent(t, { 'member-list': () => ({ items: [] }), 'secret-rotate': answer }, [
-    'secret',
-    'rotate',
-    '--recovery-key-file',
-    file,
-    ...words
-  ])
+  await withAgent(t, { 'secret-rotate': answer }, ['secret', 'rotate', '--recovery-key-file', file, ...words])
 
 for (const form of ['table', 'json'])
   t.test(`the key is in the file before the request is sent, and is not in the ${form} output`, async t => {
@@ -56,7 +50,7 @@ t.test('the file is deleted only if nothing has changed', async t => {
 
 t.test('nothing is rotated if stdout cannot take the key', async t => {
   for (const form of ['table', 'json']) {
-    const answers = { 'member-list': () => ({ items: [] }), 'secret-rotate': () => ({ problem: problem() }) }
+    const answers = { 'secret-rotate': () => ({ problem: problem() }) }
     const { exit, err, asked } = await withAgent(t, answers, ['secret', 'rotate', '-o', form], { isFull: true })
     t.match([exit, err], [1, /cannot write to stdout: ENOSPC/])
     t.notOk(asked.some(({ route }) => route === 'secret-rotate'))

@@ -53,6 +53,7 @@ const FOUND = { name: 'pages', version: '1.0.0', enabled: '1.0.0', fits: true, d
 const answers = (role: Partial<Role>, found: Partial<typeof FOUND> = {}, over = {}): Answers => ({
   'role-show': () => ({ item: { ...WELL, ...role } }),
   'role-describe': () => ({ item: { ...FOUND, ...found } }),
+  'problem-list': () => ({ items: [], complete: true }),
   status: () => ({ item: status(over as never) })
 })
 
@@ -117,7 +118,7 @@ const FAULTS: ReadonlyArray<readonly [string, Answers, RegExp, number]> = [
   ],
   [
     'a reconcile that never returns',
-    answers({ here: { ...HERE, state: 'working', reconcilingMs: 90_000 } }),
+    answers({ here: { ...HERE, state: 'working', reconcilingMs: 90_000, stalled: true } }),
     /reconcile +running for 1 m 30 s[\s\S]*may never return/,
     1
   ],

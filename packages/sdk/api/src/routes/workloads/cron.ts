@@ -56,8 +56,7 @@ const cronJob = z
     paused: z.boolean(),
     nextAt: time.nullable().meta({ description: 'Next scheduled run, without jitter; null while it is paused.' }),
     nextRuns: z.array(time).meta({
-      description:
-        'Next scheduled runs: five when showing one job, one when listing jobs.'
+      description: 'Next scheduled runs: five when showing one job, one when listing jobs.'
     }),
     actor: z.string(),
     addedIndex: index,
@@ -65,8 +64,7 @@ const cronJob = z
     tickedAt: time.meta({ description: 'Time of the latest run, or when the job was added or resumed.' }),
     runs: count.meta({ description: 'Number of runs that added a task.' }),
     lastResult: result.optional().meta({
-      description:
-        'The last run that succeeded or failed, scheduled or not, as long as its task is retained.'
+      description: 'The last run that succeeded or failed, scheduled or not, as long as its task is retained.'
     }),
     history: z
       .array(

@@ -58,8 +58,7 @@ const consumerMoved = written
             'The entry at which it resumed, which is later if its store is ahead; null if it has not resumed.'
         }),
         followedUpThrough: entry.optional().meta({
-          description:
-            'After a move backwards: events up to this entry do not produce follow-up events again.'
+          description: 'After a move backwards: events up to this entry do not produce follow-up events again.'
         }),
         replay: replay.optional().meta({ description: 'Set if its store has refused to go back. Since 0.1.8.' }),
         problem: z.string().meta({ description: 'Why it has not resumed; otherwise empty.' }),
