@@ -7,6 +7,7 @@ const node = (name: string, more: Partial<Node> = {}): Node => ({
   id: `ID-${name}`,
   name,
   condition: 'alive',
+  roles: [],
   ...more
 })
 const a = node('a', { roles: ['web'] })

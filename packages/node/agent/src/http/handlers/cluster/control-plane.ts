@@ -156,7 +156,7 @@ export function quorumError(member: MemberView, { members, degraded, stalled }: 
   }
 }
 
-function peerOf(member: MemberView, view: NodeView): ControlPlanePeer {
+function peerOf(member: MemberView, view: NodeView): Omit<ControlPlanePeer, 'connected'> {
   const { id, name, raft, wanted, condition } = member
   const self = id === view.self
   const leads = view.source.standing === 'leader'
