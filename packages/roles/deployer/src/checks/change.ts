@@ -200,8 +200,8 @@ export const guardsWrittenFiles = ({ origin }: Pick<Change, 'origin'>): boolean 
 export const isOnlyShadow = ({ release }: Change): boolean => release?.request.shadow?.promote === false
 
 /**
- * Whether an order chooses the mounts, rights and access rules of its release. A restart repeats them, and a rollback during a rollout only
- * does what a failure of that release would do.
+ * Whether an order chooses the mounts, rights and access rules of its release. A restart repeats them, and a rollback
+ * during a rollout only does what a failure of that release would do.
  */
 export const isChosen = ({ origin, application }: Change): boolean =>
   origin === 'apply' || (origin === 'rollback' && application !== undefined && !isUnderway(application.app))
