@@ -38,7 +38,7 @@ export function readCertificate({
 /** Whether a certificate was ever issued or imported. It may have expired since. */
 export const wasIssued = ({ fingerprint }: Pick<Certificate, 'fingerprint'>): boolean => fingerprint !== ''
 
-/** The tag has the fingerprint, so that it does not outlast an import by release 0.1.4, which leaves it in place. */
+/** The tag has the fingerprint, because an import by release 0.1.4 has left the stored tag in place. */
 export const lacksChain = ({ fingerprint, tags }: Certificate): boolean => tags['no-chain'] === fingerprint
 
 /** The names below which a certificate has wildcards. */
@@ -55,7 +55,7 @@ export const isOptionalWildcard = (certificate: CertificateDefinition): boolean 
 /** After this many refusals, the hosts below a wildcard stop waiting for it. */
 export const REFUSALS_MAX = 3
 
-/** How many of the failures in a row were refusals. It is a tag, because release 0.1.1 accepts no new fields. */
+/** How many of the failures in a row were refusals. It is a tag, which the stored schema of any release accepts. */
 export const refusalsOf = ({ failures, tags }: Pick<Certificate, 'failures' | 'tags'>): number =>
   Math.min(failures, Number(tags['refusals']) || 0)
 

@@ -1,8 +1,8 @@
 /**
  * How a certificate changes when the setting `directory` names another CA, and when its order fails. Pure.
  *
- * The CA is kept in tags of the resource, because a cluster that began with release 0.1.1 refuses new fields until all
- * its nodes are upgraded.
+ * The CA is kept in tags of the resource, because the stored schema of release 0.1.1 refuses new fields until
+ * `upgrade finish`.
  */
 
 import { AuthorityError, UNREACHABLE, ValidationError } from './acme/authority.ts'

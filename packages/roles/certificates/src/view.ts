@@ -39,7 +39,7 @@ export interface Balancer {
 
 export interface NameServer {
   readonly name: string
-  /** Its zones that the CA may know. Null while the server starts, and for a server of release 0.1.1. */
+  /** Its zones that the CA may know. Null while the server starts. */
   readonly zones: readonly string[] | null
   /** By the id of the certificate. */
   readonly challenges: Readonly<Record<string, ChallengeReport>>

@@ -2,8 +2,7 @@
  * The services of this node on disk: a file in the role's directory, replaced as a whole, so that a crash leaves a
  * valid one.
  *
- * Headers of checks have a file of their own: after a return to release 0.1.1, one unknown field would make the role
- * refuse all services of the node.
+ * Headers of checks have a file of their own.
  */
 
 import { isOutOfSpace, readIfAny, replaceFile } from '@hivemind/system'

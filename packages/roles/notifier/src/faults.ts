@@ -1,7 +1,6 @@
 /**
  * The faults of a channel that only a message would reveal again, as the log keeps them for the next holder. They are
- * resources of the kind of notices. Release 0.1.5 takes them for sent notices, and drops them without a message because
- * of their severity. Pure.
+ * resources of the kind of notices. Pure.
  */
 import type { Channel, Config } from './config.ts'
 import { FAULT_PREFIX, type NotifierView, type Sent } from './view.ts'

@@ -24,7 +24,7 @@ export const upgradeProblem = (
     ? null
     : 'a quota with "from" needs this release\'s accounts role; after an upgrade, run: hivemind upgrade finish'
 
-/** A saved report of release 0.1.4 does not say which months it covers. Its 35 days reach the end of the previous one. */
+/** A saved report of release 0.1.4 does not say which months it covers. Its 35 days include the previous month. */
 export const assumedWholeMonths = (countedAt: number): readonly [first: string, next: string] => [
   previousMonth(countedAt),
   monthOf(countedAt)

@@ -1,4 +1,4 @@
-/** A check of `hivemind doctor`: whether the name servers answer everybody, as the stored settings of an early cluster let them. */
+/** A check of `hivemind doctor`: whether the name servers answer everybody. */
 
 import type { Role } from '@hivemind/api'
 import type { DoctorExtension } from '@hivemind/command/clients'

@@ -28,7 +28,7 @@ const address = z
   .refine(text => text === OWN_ADDRESS || ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address, or "node"')
 /** The default number of sessions with which a node is full. */
 const CAPACITY = 50
-/** The default is the fixed value of release 0.1.1, because the setting cannot be changed during an upgrade. */
+/** The default must stay, because the stored settings of early releases lack this one. */
 export const LOGIN_SECONDS = 30
 const connections = z.int().min(1).max(100_000)
 const megabits = z.number().min(0.001).max(1_000_000)

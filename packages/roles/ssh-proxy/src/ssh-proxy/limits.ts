@@ -9,8 +9,8 @@ export interface Limits {
 }
 
 /**
- * The limits for a source are high, because a whole office behind NAT is one source. Users are unlimited as in release
- * 0.1.1, because an admin could not raise a limit until the upgrade is finished.
+ * The limits for a source are high, because a whole office behind NAT is one source. Users are unlimited, because the
+ * stored settings of early releases have no limit, and an admin could not raise one until the upgrade is finished.
  */
 export const DEFAULT_LIMITS = { pendingPerSource: 50, sessionsPerSource: 250, sessionsPerUser: Infinity } as const
 

@@ -45,5 +45,5 @@ export const dns: ShippedRole = {
   ],
   actions: [],
   commands: [],
-  monitoring: {"serves":[{"kind":"dns-record","noun":"DNS record","list":"dns records"}]},
+  monitoring: {"serves":[{"kind":"dns-record","noun":"DNS record","list":"dns records"}]}
 }

@@ -137,8 +137,7 @@ function withApply(name: string, consumer: PreparedConsumer): PreparedConsumer {
 }
 
 /**
- * The consumers as the manifest has them. Agents up to 0.1.5 refuse a manifest with this field, which keeps them from
- * running the role without its consumers. So it is left out where there are none.
+ * The consumers as the manifest has them. The field is left out where there are none, as in stored manifests.
  *
  * @throws {HivemindError} HIVE_ROLE_MANIFEST with the name of the invalid field
  */

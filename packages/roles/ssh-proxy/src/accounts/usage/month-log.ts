@@ -9,7 +9,7 @@
  * The present month has no header yet, so proxies that are removed while unreachable are named in its *losses*.
  *
  * Parts never change, and each has only what the earlier ones lack. They are numbered and written in order, so the log
- * refuses a plan that has overlooked one. Release 0.1.4 skips headers, parts and losses.
+ * refuses a plan that has overlooked one.
  */
 import type { ResourceRow, RoleFact, StateChanges } from '@hivemind/role'
 import { MONTH_PATTERN, MONTHS_KEPT, monthOf, oldestKeptMonth, pastMonths, previousMonth } from '@hivemind/system'

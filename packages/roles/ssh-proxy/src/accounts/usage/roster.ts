@@ -2,7 +2,7 @@
  * The roster: a resource of the kind `ssh-usage` for each proxy, until the log has its last counts. Pure.
  *
  * A holder knows only the reports that it has received itself. The roster tells it of a proxy that was removed while
- * no holder ran, or whose last report the previous holder could not save any more. Release 0.1.5 skips it.
+ * no holder ran, or whose last report the previous holder could not save any more.
  */
 import type { ResourceRow, RoleFact, StateChanges } from '@hivemind/role'
 import * as z from 'zod'

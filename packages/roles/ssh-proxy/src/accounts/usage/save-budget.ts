@@ -2,8 +2,7 @@
  * Limits what usage adds to the log, for the whole cluster (a token bucket, as the generic cell rate algorithm). Pure.
  *
  * Each resource that is written says until when the budget is used up with it. So the log itself has the state of the
- * bucket, a write that fails costs nothing, and a new holder goes on where the last one has stopped. Release 0.1.5
- * skips that field.
+ * bucket, a write that fails costs nothing, and a new holder goes on where the last one has stopped.
  */
 import type { RoleFact, StateChanges } from '@hivemind/role'
 import * as z from 'zod'

@@ -28,7 +28,7 @@ export interface RunningProxy extends Pick<Endpoint, 'isHidden' | 'isDraining'> 
   readonly name: string
   readonly isVoter: boolean
   readonly hasRoom: boolean
-  /** Null up to release 0.1.5. */
+  /** Null until it has published one that it may claim. */
   readonly endpoint: Endpoint | null
 }
 

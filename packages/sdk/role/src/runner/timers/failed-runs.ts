@@ -2,7 +2,7 @@
  * Remembers the failed runs of schedules with `catchUp`, until a person removes the record. A later success does not
  * clear it, because a run for February says nothing about the work of January.
  *
- * The record is separate from the last runs: a holder of release 0.1.7 rewrites those, and would drop a new field.
+ * The record is separate from the last runs.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
