@@ -284,7 +284,6 @@ export const CALLS = {
     from: writer('restart a role on another node'),
     audit: roleRestart,
     ...ROLE,
-    unsupported: 'cannot restart a role',
     input: record({ role: string, author: string, reason: optional(string) }),
     output: exactly(null)
   },
