@@ -1,4 +1,4 @@
-/** Goal: no link that the last release printed, and no path of a page that it installed, is dead. Reads the git history. */
+/** Goal: the links that the last release printed, and the paths of its pages, still work. Reads the git history. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

@@ -12,6 +12,7 @@ import { roleClientProblems } from './imports/role-clients.ts'
 import { testImportProblems } from './imports/test-imports.ts'
 import { unreachableFiles } from './imports/unreachable-files.ts'
 import { leakProblems } from './leaks.ts'
+import { oldReleaseProblems } from './old-releases.ts'
 import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
 import { roleLayoutProblems } from './role-layout.ts'
@@ -35,6 +36,7 @@ export function tidy({ sources, manifests, started }: Repository): Problem[] {
       ),
       ...purityProblems(source),
       ...nameProblems(source),
+      ...oldReleaseProblems(source),
       ...leakProblems(source),
       ...sharedCodeProblems(source),
       ...durabilityProblems(source),
