@@ -1,6 +1,6 @@
 /** The input of the applied state: committed entries, in order. Pure. */
 import type { Index, Term } from '@hivemind/base'
-import type { Envelope } from './entries/envelope.ts'
+import type { Envelope } from './envelope.ts'
 
 export interface CommittedEntry {
   readonly index: Index
