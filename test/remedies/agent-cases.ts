@@ -115,7 +115,15 @@ export const AGENT = casesOf('agent', [
       const departure = { report: { failed: ['pages'] } }
       const members = mapOf({ a: { id: 'a', name: 'a', setup }, c: { id: 'c', name: 'c', departure } })
       const roles = mapOf({
-        pages: { id: 'pages', prepares: true, holders: 0, members: [], requires: [], watches: { resources: [] } }
+        pages: {
+          id: 'pages',
+          config: {},
+          prepares: true,
+          holders: 0,
+          members: [],
+          requires: [],
+          watches: { resources: [] }
+        }
       })
       return clusterFindings(controlWith({ members, roles }))
     }
