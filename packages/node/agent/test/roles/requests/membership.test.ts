@@ -1,8 +1,9 @@
 /** Goal: a role admits and removes nodes only while it holds its role, and removes a live node only after its drain. */
-import { decodeJoinToken, proofHash, tokenProof } from '@hivemind/api'
+import { decodeJoinToken, tokenProof } from '@hivemind/api'
 import { index, nodeId, wallMs } from '@hivemind/base'
 import { type Control, type Draft, nameKey, type ProcessDefinition, start } from '@hivemind/control'
 import t from 'tap'
+import { storedProof } from '../../../src/membership/token-signature.ts'
 import { PeerCalls } from '../../../src/calls/peer-calls.ts'
 import { membershipRequests } from '../../../src/roles/requests/membership.ts'
 import { role } from '../../fixtures/role-node.ts'
@@ -66,7 +67,7 @@ t.test('the join token that a role gets matches its entry in the log', async t =
       type: 'token-created',
       actor: 'role:fleet@a',
       cause: '7',
-      body: { id, secretHash: proofHash(tokenProof(secret)), uses: 1, voter: false, expiresAt: 61_000 }
+      body: { id, secretHash: storedProof(id, tokenProof(secret)), uses: 1, voter: false, expiresAt: 61_000 }
     }
   ])
 })
