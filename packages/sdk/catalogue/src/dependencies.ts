@@ -210,6 +210,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
   ['nginx route', route],
   ['placement vm', guest],
   ['accounts user', user],
+  ['fleet pool', pool],
   ['fleet machine', machine],
   ['floating-ip address', address]
 ])
