@@ -22,15 +22,17 @@ export async function startingPointRefusal(
   readProblems: () => Promise<ReadonlyArray<{ readonly type: string }>>
 ): Promise<string | null> {
   if (!isOlder(OLDEST_NEIGHBOUR, target)) return null
+  const hasBegun = members.some(({ version }) => isOlder(OLDEST_NEIGHBOUR, version))
   const old = members.filter(({ version }) => isOlder(version, OLDEST_NEIGHBOUR))
   if (old.length > 0) {
     const found = [...Map.groupBy(old, one => (isOfPool(one) ? 'pool machines' : 'nodes'))]
       .map(([kind, nodes]) => `the ${kind} ${namesOf(nodes)}`)
       .join(' and ')
-    return `${found} cannot run beside ${target}: ${WAYS_TO_UPGRADE}`
+    const ways = hasBegun ? `install ${target} there by hand, or use hivemind node remove` : WAYS_TO_UPGRADE
+    return `${found} cannot run beside ${target}: ${ways}`
   }
   // Once a node runs a later release, the problem is about the upgrade to that one.
-  if (members.some(({ version }) => isOlder(OLDEST_NEIGHBOUR, version))) return null
+  if (hasBegun) return null
   const isUnfinished = (await readProblems()).some(({ type }) => type === 'upgrade-unfinished')
   return isUnfinished ? `the upgrade to ${OLDEST_NEIGHBOUR} is not finished; run hivemind upgrade finish first` : null
 }

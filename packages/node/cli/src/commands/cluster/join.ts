@@ -10,7 +10,9 @@ import {
   EXIT,
   type ExitCode,
   HivemindError,
+  isOlder,
   isSignedToken,
+  OLDEST_NEIGHBOUR,
   shellWord
 } from '@hivemind/base'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
@@ -455,7 +457,7 @@ function clusterRows({ clusterName, cluster, epoch, degraded, version }: NonNull
         ],
     [
       'version',
-      areCompatible(version, VERSION) ? 'ok' : 'failing',
+      areCompatible(version, VERSION) && !isOlder(version, OLDEST_NEIGHBOUR) ? 'ok' : 'failing',
       `${VERSION} on this node, ${version} on the peer`,
       'Install the same version as the cluster on this node.'
     ]
