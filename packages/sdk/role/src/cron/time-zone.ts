@@ -12,9 +12,14 @@ function zoneIdOf(name: string): string {
   }
 }
 
+/** The successors of the zones of System V with summer time, from four to nine hours behind UTC. */
+const SYSTEM_V_CITIES = ['Halifax', 'New_York', 'Chicago', 'Denver', 'Los_Angeles', 'Anchorage']
+
 function zoneOfAlias(timeZone: string): string {
   const resolved = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone
-  return new Temporal.ZonedDateTime(0n, resolved).timeZoneId
+  const [, hours, summer] = /^SystemV\/[A-Z]{3}(\d+)([A-Z]*)$/.exec(resolved) ?? []
+  if (hours === undefined) return new Temporal.ZonedDateTime(0n, resolved).timeZoneId
+  return summer === '' ? `Etc/GMT+${hours}` : `America/${SYSTEM_V_CITIES[Number(hours) - 4]}`
 }
 
 export class TimeZone {

@@ -112,5 +112,6 @@ t.test('an invalid schedule is refused with the reason', async t => {
 
 t.test('a zone may have an alias that is not in the IANA database', async t => {
   const next = (zone: string) => parseSchedule('0 3 * * *', zone).nextRun(Date.UTC(2030, 0, 1))
-  t.equal(next('PST'), next('America/Los_Angeles'))
+  for (const alias of ['PST', 'SystemV/PST8', 'SystemV/PST8PDT'])
+    t.equal(next(alias), next('America/Los_Angeles'), alias)
 })
