@@ -5,21 +5,17 @@
  * Pure. The leader checks it with each proposal. An entry of the log was permitted when it was proposed, so applying it
  * checks nothing, and members of older releases agree.
  */
-import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
+import type { ErrorDetails, NodeId } from '@hivemind/base'
 import { isPrivileged, isProtected, kindIn, touchesAdminKind } from './access/protected-kinds.ts'
 import { checkDeclaredEvent } from './cluster/event-checks.ts'
 import type { Draft, EntryBodies, EntryType } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import { declaredBy } from './events/declarations.ts'
-import { everyoneRuns } from './previous.ts'
-import { mayRunOn } from './roles/placement.ts'
 import { settingOf } from './settings.ts'
 import type { Control, JoinRequest, Role } from './state.ts'
 
 /** In which the SDK keeps when the schedules of roles ran. */
 const LAST_RUN_KIND = 'role-schedule'
-/** For so long a new member may set the tags of its join token. */
-const TAGS_MS = 60 * 60_000
 
 type Body<Type extends EntryType> = EntryBodies[Type]
 
@@ -75,9 +71,8 @@ export function mayHold(
  * @param entry - it is well-formed
  * @returns why a member may not write it; null when it may
  */
-export function checkWriter(control: Control, writer: NodeId, entry: Draft, now: WallMs): ErrorDetails | null {
-  const isPermitted =
-    control.voters.includes(writer) || !limitsMembers(control) || mayWrite(control, writer, entry, now)
+export function checkWriter(control: Control, writer: NodeId, entry: Draft): ErrorDetails | null {
+  const isPermitted = control.voters.includes(writer) || !limitsMembers(control) || mayWrite(control, writer, entry)
   if (isPermitted) return checkDeclaredEvent(control, writer, entry)
   return denied(control, writer, `write an entry of type ${entry.type}`)
 }
@@ -114,7 +109,7 @@ export function checkRemoteAsker(
     : checkAsker(control, asker, id)
 }
 
-function mayWrite(control: Control, writer: NodeId, { type, body }: Draft, now: WallMs): boolean {
+function mayWrite(control: Control, writer: NodeId, { type, body }: Draft): boolean {
   const fields = body as Readonly<Record<string, unknown>>
   switch (type) {
     case 'key-claimed':
@@ -139,8 +134,6 @@ function mayWrite(control: Control, writer: NodeId, { type, body }: Draft, now: 
     case 'member-leaving':
     case 'member-torn-down':
       return fields['member'] === writer
-    case 'member-tagged':
-      return mayTag(control, writer, body as Body<'member-tagged'>, now)
     default:
       return false
   }
@@ -169,21 +162,4 @@ function touchesForeignSchedule(control: Control, role: string, fact: Body<'role
   if (kindIn(control, fact) !== LAST_RUN_KIND) return false
   const { id = '', name } = fact.body as Partial<Body<'resource-created'>>
   return [name, control.resources.get(id)?.name].some(one => one !== undefined && !one.startsWith(`${role}.`))
-}
-
-/**
- * Tags bring roles, so a member does not choose its own: it gets those of its join token. While a member of release
- * 0.1.0 does not understand that, a new member writes them itself, once. None brings it a role that manages others.
- */
-function mayTag(control: Control, writer: NodeId, { member, put, drop }: Body<'member-tagged'>, now: WallMs): boolean {
-  if (everyoneRuns(control, '0.1.1')) return false
-  const own = control.members.get(writer)
-  if (own === undefined || member !== writer || own.tags !== undefined || drop.length > 0) return false
-  const after = { id: writer, tags: put }
-  return (
-    now - own.joinedAt < TAGS_MS &&
-    ![...control.roles.values()].some(
-      role => role.holders > 0 && managesOthers(control, role) && !mayRunOn(role, own) && mayRunOn(role, after)
-    )
-  )
 }

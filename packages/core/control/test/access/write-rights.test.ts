@@ -2,7 +2,7 @@
  * Goal: a compromised member that does not vote is one lost node: whatever its agent sends, it changes nothing that
  * gives power over others.
  */
-import { nodeId, wallMs } from '@hivemind/base'
+import { nodeId } from '@hivemind/base'
 import t from 'tap'
 import {
   authorityOf,
@@ -23,7 +23,6 @@ import { apply, asking, enabling, founded, token } from '../fixtures/entries.ts'
 const a = nodeId('a')
 const b = nodeId('b')
 const NEW = { actor: 'account:root@a' }
-const HOUR = 60 * 60_000
 
 /** Voter `a`, and the member `b`. */
 function cluster(around = NEW): Control {
@@ -34,24 +33,19 @@ function cluster(around = NEW): Control {
   return control
 }
 
-const refused = (control: Control, type: string, body: unknown, writer = b, now = 0): boolean =>
-  checkWriter(
-    control,
-    writer,
-    {
-      type,
-      body,
-      version: 1,
-      txid: '',
-      actor: '',
-      cause: '',
-      reason: '',
-      trace: '',
-      session: '',
-      sequence: 0
-    },
-    wallMs(now)
-  ) !== null
+const refused = (control: Control, type: string, body: unknown, writer = b): boolean =>
+  checkWriter(control, writer, {
+    type,
+    body,
+    version: 1,
+    txid: '',
+    actor: '',
+    cause: '',
+    reason: '',
+    trace: '',
+    session: '',
+    sequence: 0
+  }) !== null
 
 /** Fields that the checks read. */
 const FIELDS = { drop: ['x'], fact: { type: 'event-appended', body: {} } }
@@ -242,22 +236,13 @@ t.test('a member changes no machines that other nodes run, although their role w
 
 t.test('a member gets the tags of its join token, and chooses none itself', async t => {
   const control = cluster()
-  for (const member of [a, b])
-    apply(control, 'member-moved', { member, boot: 2, addresses: [], version: '0.1.1', signature: '00' })
+  // A member chooses the version that it announces, so an old one must not give it more rights.
+  apply(control, 'member-moved', { member: b, boot: 2, addresses: [], version: '0.1.0', signature: '00' })
   t.ok(refused(control, 'member-tagged', { member: b, put: { pool: 'px' }, drop: [] }))
   apply(control, 'token-created', token('px', { tags: { pool: 'px' } }))
   apply(control, 'join-requested', asking('k', 'c', 'px'))
   apply(control, 'join-approved', { request: 'k', by: 'token' })
   t.same(control.members.get(nodeId('c'))?.tags, { pool: 'px' })
-})
-
-t.test('beside a member of release 0.1.0, a new member sets the tags of its join token, once', async t => {
-  const control = cluster()
-  const tag = (more: object = {}, now = 0): boolean =>
-    refused(control, 'member-tagged', { member: b, put: { zone: 'ams' }, drop: [], ...more }, b, now)
-  t.same([tag(), tag({ drop: ['zone'] }), tag({ member: a }), tag({}, HOUR)], [false, true, true, true])
-  apply(control, 'member-tagged', { member: b, put: { zone: 'ams' }, drop: [] })
-  t.ok(tag())
 })
 
 t.test('a role that manages others goes over with the consent of an operator only', async t => {

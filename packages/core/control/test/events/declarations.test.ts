@@ -1,5 +1,5 @@
 /** Goal: a declared type has one owner, only gets wider, and keeps wrong authors and payloads out of the log. */
-import { type EventAuthor, wallMs } from '@hivemind/base'
+import type { EventAuthor } from '@hivemind/base'
 import t from 'tap'
 import {
   type Control,
@@ -21,7 +21,7 @@ const load = (properties = {}, more = {}): EventTypeSpec => ({
   schema: { type: 'object', properties, ...more }
 })
 const errorFor = (control: Control, body: object, writer = a, type = 'event-appended') =>
-  checkWriter(control, writer, draftOf(type, { event: 'load', payload: {}, ...body }), wallMs(0))
+  checkWriter(control, writer, draftOf(type, { event: 'load', payload: {}, ...body }))
 
 t.test('a wrong payload is refused by its field, and unknown fields and types are accepted', async t => {
   const control = eventCluster()

@@ -22,9 +22,9 @@ export function writerError(kernel: Kernel, requester: Requester, draft: Draft):
   if (requester.type === 'own') return null
   const from = requester.type === 'peer' ? requester.peer : kernel.self
   if (isReturningVoter(kernel, from, draft)) return null
-  if (!OWN_MEMBER_TYPES.has(draft.type)) return checkWriter(kernel.control, from, draft, kernel.now)
+  if (!OWN_MEMBER_TYPES.has(draft.type)) return checkWriter(kernel.control, from, draft)
   const { member } = draft.body as { readonly member?: unknown }
-  if (member === from) return checkWriter(kernel.control, from, draft, kernel.now)
+  if (member === from) return checkWriter(kernel.control, from, draft)
   const other = JSON.stringify(member)?.slice(0, 140) ?? 'no member'
   return errorFromCode('HIVE_FACT_RESERVED', `${from} tried to write an entry for ${other}`)
 }

@@ -25,7 +25,6 @@ import { hasPrograms } from './footprint/program-file.ts'
 import { type Facts, fitInstances, SavedInstances } from './footprint/saved-instances.ts'
 import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
 import type { CheckTerms } from './inspection/shipped-kinds.ts'
-import { applyJoinTags } from './join-tags.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
 import { watchedTopic } from './process/watched-topics.ts'
@@ -171,18 +170,11 @@ export class RoleLoader {
     }
   }
 
-  /** Run roles as the log requires, as soon as this node has the tags of its join token. */
+  /** Run roles as the log requires. */
   start(): void {
-    const { log } = this.#node
     this.#announceInstances()
-    void applyJoinTags(this.#node, this.#stopping.signal)
-      .catch((error: unknown) => {
-        log.warn({ error: String(error) }, 'the tags of the join token cannot be read')
-      })
-      .then(() => {
-        this.#subscribe(() => this.#reconcile())
-        this.#reconcile()
-      })
+    this.#subscribe(() => this.#reconcile())
+    this.#reconcile()
   }
 
   /**

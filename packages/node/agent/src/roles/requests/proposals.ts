@@ -310,7 +310,7 @@ function draftOf(
 
 /** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
 export const checkWrites =
-  ({ self, control, now }: NodeServices, checkedWrites: WriteChecks): RoleRequestHandler<'check-all'> =>
+  ({ self, control }: NodeServices, checkedWrites: WriteChecks): RoleRequestHandler<'check-all'> =>
   async ({ role, fence }, input): Promise<BatchAnswer> => {
     const { facts, cause } = batchInput.parse(input)
     const answer: Array<BatchAnswer[number]> = []
@@ -320,7 +320,7 @@ export const checkWrites =
       const error =
         (typeof size === 'number' ? null : size) ??
         precheck(control(), draft) ??
-        checkWriter(control(), self.id, draft, now()) ??
+        checkWriter(control(), self.id, draft) ??
         (await checkedWrites.check(draft, []))
       if (error === null) answer.push({ index: control().appliedIndex, term: 0, epoch: 0 })
       else {

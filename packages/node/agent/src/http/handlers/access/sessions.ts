@@ -184,7 +184,7 @@ function deniedHere(call: AccessCall, route: RouteName): string | null {
   const control = node.control() as Control
   const error =
     kind !== undefined && route.startsWith('resource-')
-      ? checkWriter(control, self, trialCreation(call), node.now() as Parameters<typeof checkWriter>[3])
+      ? checkWriter(control, self, trialCreation(call))
       : checkVoterOnly(control, self, 'do this by itself')
   return error?.message ?? null
 }
