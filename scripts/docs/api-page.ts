@@ -1,6 +1,7 @@
 /** Makes docs/reference/api.md from the paths, permissions and contract of the API. Pure. */
-import { API_LIMITS, API_TIMES, isOpenToDeployers, PATHS, permissionOf, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
 import { contract, problem, type RouteContract } from '@hivemind/api/contract'
+import { API_LIMITS, API_TIMES, isOpenToDeployers, PATHS, permissionOf } from '@hivemind/api/internal'
 import { code, page, table } from './markdown.ts'
 
 const INTRODUCTION = `# HTTP API

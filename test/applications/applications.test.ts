@@ -6,7 +6,8 @@
  * Roles: certificates, deployer, hypervisor, nginx.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { type Explanation, resourceIn } from '@hivemind/api'
+import type { Explanation } from '@hivemind/api'
+import { resourceIn } from '@hivemind/api/internal'
 import t from 'tap'
 import { get, Load } from '../rig/clients/load.ts'
 import { readLog } from '../rig/clients/logs.ts'

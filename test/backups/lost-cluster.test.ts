@@ -7,7 +7,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { newRecoveryKey } from '@hivemind/api'
+import { newRecoveryKey } from '@hivemind/api/internal'
 import { BACKUP_ROLE, type BackupEntry } from '@hivemind/contracts'
 import { clusterAccess, keyIdOf, listSnapshots, type ResticAccess, restic } from '@hivemind/system/restic'
 import t from 'tap'

@@ -1,6 +1,6 @@
 /** The commands that change something, with arguments that take each one as far as its agent. */
 import { writeFileSync } from 'node:fs'
-import { newRecoveryKey } from '@hivemind/api'
+import { newRecoveryKey } from '@hivemind/api/internal'
 import type { AnyCommand } from '@hivemind/command'
 import { loadAll } from '../../packages/node/cli/src/program/catalogue.ts'
 import { onlyReads } from '../../packages/node/cli/src/program/effects.ts'

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect as dial, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { connect as dialTls } from 'node:tls'
-import { CALLS_PATH, CALLS_PROTOCOL } from '@hivemind/api'
+import { CALLS_PATH, CALLS_PROTOCOL } from '@hivemind/api/internal'
 import { freePort, type Node } from '../rig/index.ts'
 
 export interface Port {

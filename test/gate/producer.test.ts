@@ -2,7 +2,8 @@
  * Goal: the token of a web form cannot take more than its share of a voter's memory, and ending it frees everything.
  * Method: it leaves input unfinished, or answers unread, on many connections. A probe tells what the agent retains.
  */
-import { API_LIMITS, connect } from '@hivemind/api'
+import { connect } from '@hivemind/api'
+import { API_LIMITS } from '@hivemind/api/internal'
 import t from 'tap'
 import { codeOf } from '../rig/clients/calls.ts'
 import { Heaps } from '../rig/hosts/heaps.ts'

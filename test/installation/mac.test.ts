@@ -7,7 +7,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { newAccessToken } from '@hivemind/api'
+import { newAccessToken } from '@hivemind/api/internal'
 import t from 'tap'
 import { prepareContainers } from '../rig/hosts/container.ts'
 import { ROOT } from '../rig/hosts/installation.ts'

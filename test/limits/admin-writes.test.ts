@@ -5,7 +5,8 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { API_LIMITS, type AppendResult, type Client, connect, type NewEvent } from '@hivemind/api'
+import { type AppendResult, type Client, connect, type NewEvent } from '@hivemind/api'
+import { API_LIMITS } from '@hivemind/api/internal'
 import { LIMITS } from '@hivemind/base'
 import { createIdentity } from '@hivemind/net'
 import t from 'tap'

@@ -5,7 +5,7 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { decodeJoinToken, encodeJoinToken } from '@hivemind/api'
+import { decodeJoinToken, encodeJoinToken } from '@hivemind/api/internal'
 import t from 'tap'
 import { type CommandResult, isAlive, type Node, run, Site, until } from '../rig/index.ts'
 

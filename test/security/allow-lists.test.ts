@@ -5,7 +5,7 @@
  * Roles: dns, nginx, ssh-proxy.
  */
 import { readFileSync } from 'node:fs'
-import { newAccessToken } from '@hivemind/api'
+import { newAccessToken } from '@hivemind/api/internal'
 import t from 'tap'
 import { freePort, runSystem, Site, unavailable } from '../rig/index.ts'
 

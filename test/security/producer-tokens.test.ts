@@ -9,16 +9,8 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
-import {
-  CALLS_PATH,
-  CALLS_PROTOCOL,
-  type Client,
-  connect,
-  PATHS,
-  READ_ONLY_HEADER,
-  type RouteName,
-  TUNNEL_PATH
-} from '@hivemind/api'
+import { type Client, connect, type RouteName } from '@hivemind/api'
+import { CALLS_PATH, CALLS_PROTOCOL, PATHS, READ_ONLY_HEADER, TUNNEL_PATH } from '@hivemind/api/internal'
 import t, { type Test } from 'tap'
 import { ARGS } from '../../packages/node/agent/test/http/fixtures/route-args.ts'
 import { type AnyArgs, requestFor } from '../../packages/sdk/api/src/client/call.ts'

@@ -8,15 +8,8 @@ import http from 'node:http'
 import https from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  connect,
-  newAccessToken,
-  PATHS,
-  permissionOf,
-  pinnedCertificate,
-  READ_ONLY_HEADER,
-  type RouteName
-} from '@hivemind/api'
+import { connect, type RouteName } from '@hivemind/api'
+import { newAccessToken, PATHS, permissionOf, pinnedCertificate, READ_ONLY_HEADER } from '@hivemind/api/internal'
 import { includesPermission, PERMISSIONS, type TokenPermission } from '@hivemind/control'
 import t from 'tap'
 import { type CommandResult, expectOk, freePort, run, Site, startCommand, until } from '../rig/index.ts'

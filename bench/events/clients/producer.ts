@@ -6,7 +6,8 @@ import { Agent, request } from 'node:http'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
-import { type AppendResult, connect, PATHS } from '@hivemind/api'
+import { type AppendResult, connect } from '@hivemind/api'
+import { PATHS } from '@hivemind/api/internal'
 
 const BATCH_EVENTS = 500
 /** As many as our client has in flight. */

@@ -1,6 +1,6 @@
 /** A subscriber that only counts events, without decoding them, so that a thousand of them need little CPU time. */
 import { connect } from 'node:net'
-import { PATHS } from '@hivemind/api'
+import { PATHS } from '@hivemind/api/internal'
 import { parseHostPort } from '@hivemind/base'
 import { Grpc } from '../../measure/grpc.ts'
 import { field, type MemberAddress } from '../../measure/operations.ts'

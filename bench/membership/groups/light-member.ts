@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import { decodeJoinToken, tokenProof } from '@hivemind/api'
+import { decodeJoinToken, tokenProof } from '@hivemind/api/internal'
 import { clusterId, type NodeId, prng, index as toIndex, wallMs } from '@hivemind/base'
 import { type Feed, type Input as FeedInput, start as startFeed, step as stepFeed } from '@hivemind/feed'
 import type { Digest, Framed, JoinMessage, Stamp } from '@hivemind/kernel'

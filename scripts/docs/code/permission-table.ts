@@ -4,7 +4,8 @@
  *
  * It loads all commands and roles, in a process of its own so that it sees the catalogue that was just written.
  */
-import { type AskPermission, isOpenToDeployers, permissionOf, type RouteName } from '@hivemind/api'
+import type { AskPermission, RouteName } from '@hivemind/api'
+import { isOpenToDeployers, permissionOf } from '@hivemind/api/internal'
 import { SHIPPED_ROLES, type ShippedRole, shippedPermission } from '@hivemind/catalogue'
 import type { AnyCommand } from '@hivemind/command'
 import type { Role } from '@hivemind/role'

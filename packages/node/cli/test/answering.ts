@@ -4,8 +4,9 @@ import { createServer, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { API_VERSION, PATHS, type Problem, type Role, type RouteName, type Status } from '@hivemind/api'
+import type { Problem, Role, RouteName, Status } from '@hivemind/api'
 import { contract } from '@hivemind/api/contract'
+import { API_VERSION, PATHS } from '@hivemind/api/internal'
 
 export interface Asked {
   readonly route: RouteName

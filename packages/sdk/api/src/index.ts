@@ -1,14 +1,26 @@
 /**
- * `@hivemind/api`: the client, and what it shares with the agent. Of the route definitions only types are exported
- * here, so importing the client does not load zod.
+ * `@hivemind/api`: the client, and the types of its arguments and results. Of the route definitions only types are
+ * exported here, so importing the client does not load zod. What only our own packages need is in `internal.ts`.
  */
 
 import './host/node-features.ts'
 
-export * from './address.ts'
-export * from './client/client.ts'
-export * from './client/ndjson-reader.ts'
-export * from './client/pinned-certificate.ts'
+export {
+  type Appended,
+  type AppendOptions,
+  type Client,
+  type ConnectOptions,
+  connect,
+  type ExportOptions,
+  type FollowOptions,
+  type LogClient,
+  type OpenedTunnel,
+  type ReadOptions,
+  type RoleReply,
+  type RoleRequest,
+  type TunnelRequest,
+  type TypedEvent
+} from './client/client.ts'
 export type {
   Hypervisor,
   OrderOptions,
@@ -22,16 +34,7 @@ export type {
   VmStatus,
   Vms
 } from './client/vms.ts'
-export * from './credentials/access-token.ts'
-export * from './credentials/join-token.ts'
-export * from './credentials/login-link.ts'
-export * from './credentials/recovery-key.ts'
-export * from './errors.ts'
-export * from './event.ts'
-export * from './limits.ts'
-export * from './log-objects.ts'
-export * from './paths.ts'
-export * from './permissions.ts'
+export type { RouteName } from './paths.ts'
 export type { Https, VoterPort } from './routes/access/https.ts'
 export type { Access as CallerAccess } from './routes/access/sessions.ts'
 export type { Broadcast } from './routes/cluster/broadcasts.ts'
@@ -79,5 +82,4 @@ export type { Role, RoleConsumer, RoleHere, RoleUpdate } from './routes/workload
 export type { Task, TaskShown } from './routes/workloads/tasks.ts'
 export type { Meta, Problem, Written } from './schemas/envelope.ts'
 export type { Fact, FactKey, HostFacts } from './schemas/facts.ts'
-export * from './tunnel-support.ts'
-export type * from './types.ts'
+export type { Args, CallArguments, CallOptions, Reply } from './types.ts'

@@ -1,6 +1,6 @@
 /** The client finds its agent by explicit options first, and otherwise by the environment. */
 import t from 'tap'
-import { parseAddress, resolveAddress } from '../src/index.ts'
+import { parseAddress, resolveAddress } from '../src/internal.ts'
 
 t.test('an address comes before a directory, and both before the environment', async t => {
   const env = { HIVEMIND_ADDR: 'unix:///e/agent.sock', HIVEMIND_DATA_DIR: '/d' }

@@ -8,6 +8,7 @@ t.test('importing the client loads no validator', async t => {
     const loaded = []
     registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) })
     await import('@hivemind/api')
+    await import('@hivemind/api/internal')
     console.log(JSON.stringify(loaded))`
   const options = { cwd: import.meta.dirname, encoding: 'utf8' } as const
   const loaded = JSON.parse(

@@ -1,7 +1,7 @@
 /** The OpenAPI document is complete: it has every route with its errors, and every reference can be resolved. */
 import t from 'tap'
 import { contract, type RouteContract } from '../src/contract.ts'
-import { PATHS, type RouteName } from '../src/index.ts'
+import { PATHS, type RouteName } from '../src/internal.ts'
 import { openapi } from '../src/openapi.ts'
 
 type Json = { readonly [key: string]: unknown }

@@ -1,6 +1,6 @@
 /** The agent enforces the generated tables, so they must agree with the definitions. `npm run fix` updates them. */
 import t from 'tap'
-import { isOpenToDeployers, PATHS, permissionOf, type RouteName } from '../src/index.ts'
+import { isOpenToDeployers, PATHS, permissionOf, type RouteName } from '../src/internal.ts'
 import { ROUTES } from '../src/routes/index.ts'
 import type { Route } from '../src/schemas/route.ts'
 

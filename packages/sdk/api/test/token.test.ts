@@ -1,6 +1,6 @@
 /** A join token can be encoded and decoded, and any damage to its text is detected. */
 import t from 'tap'
-import { decodeJoinToken, encodeJoinToken, tokenProof } from '../src/index.ts'
+import { decodeJoinToken, encodeJoinToken, tokenProof } from '../src/internal.ts'
 
 const token = {
   cluster: '8f2c',

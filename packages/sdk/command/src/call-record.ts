@@ -5,11 +5,12 @@
  * succeeded only through the rights of the local account.
  */
 
-import type { Client, NewEvent, RouteName, RoutePermission } from '@hivemind/api'
+import type { Client, NewEvent, RouteName } from '@hivemind/api'
+import type { RoutePermission } from '@hivemind/api/internal'
 import { type ErrorDetails, HivemindError, type Warning } from '@hivemind/base'
 import { warningOf } from './warning-types.ts'
 
-type Access = Pick<typeof import('@hivemind/api'), 'permissionOf' | 'PATHS'>
+type Access = Pick<typeof import('@hivemind/api/internal'), 'permissionOf' | 'PATHS'>
 
 const RANKS: readonly RoutePermission[] = ['none', 'viewer', 'operator', 'admin']
 

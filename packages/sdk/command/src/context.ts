@@ -85,7 +85,7 @@ export function contextOf(io: CommandIo, globals: GlobalValues, program: Program
     const connected = await dial(addr, globals.timeout, credentials)
     closing.push(() => connected.close())
     const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
-    const api = await import('@hivemind/api')
+    const api = await import('@hivemind/api/internal')
     const reading = needsCurrentState ? await withCurrentReads(connected, api, io.stop) : connected
     const recorded = await calls.watch(withLoadingTime(reading, globals.timeout), api, showsToken)
     return withConsent(recorded, { io, output, progress, accepted }, route => api.PATHS[route].method)

@@ -9,7 +9,7 @@ import type { Client, Meta } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { catchUpThroughLog, lacksCurrentAccess } from './previous.ts'
 
-type Paths = Pick<typeof import('@hivemind/api'), 'PATHS'>
+type Paths = Pick<typeof import('@hivemind/api/internal'), 'PATHS'>
 
 /** @throws {HivemindError} if the agent is behind, or has no quorum; nothing has changed then */
 export async function withCurrentReads(client: Client, { PATHS }: Paths, signal: AbortSignal): Promise<Client> {

@@ -1,5 +1,6 @@
 /** The reads of a command that changes something, against an agent that lags or is of release 0.1.8. */
-import { type Client, errorOf, PATHS } from '@hivemind/api'
+import type { Client } from '@hivemind/api'
+import { errorOf, PATHS } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
 import { withCurrentReads } from '../src/current-reads.ts'

@@ -4,7 +4,7 @@
  *
  * Pure. The generators yield between their steps, for `runInSlices`.
  */
-import { errorOf as apiErrorOf, eventJson } from '@hivemind/api'
+import { errorOf as apiErrorOf, eventJson } from '@hivemind/api/internal'
 import { type ErrorDetails, excessError, HivemindError, LIMITS, measureJson } from '@hivemind/base'
 import { type Draft, eventIn } from '@hivemind/control'
 import { entrySize } from '../calls/drafts.ts'

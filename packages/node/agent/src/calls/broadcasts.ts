@@ -4,7 +4,7 @@
  * The network forwards and verifies them (net/src/protocols/broadcasts.ts). Here they get a topic, the stamp of the
  * cluster, and limits for the sender.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, isTokenActor, LIMITS, type NodeId, parseBoundedJson, RateLimit } from '@hivemind/base'
 import { frameError, type Kernel, stamp } from '@hivemind/kernel'
 import type { Net, NetEvents } from '@hivemind/net'

@@ -1,5 +1,5 @@
 /** The rules for who may send a call. Each entry of table.ts names one. Pure. */
-import { errorOf as apiErrorOf, readAccessToken } from '@hivemind/api'
+import { errorOf as apiErrorOf, readAccessToken } from '@hivemind/api/internal'
 import { type ErrorDetails, type NodeId, parsePeerAddress } from '@hivemind/base'
 import { authorityOf, type Control, checkVoterOnly, isShutOut } from '@hivemind/control'
 import { netErrorOf } from '@hivemind/net'

@@ -2,14 +2,8 @@
  * The table of all calls between agents: who may send each, what it carries, and how its answer travels. dispatcher.ts
  * enforces it. Inputs may have unknown fields, because later releases add some. This file is loaded at startup.
  */
-import {
-  type DebugChange,
-  type DebugReport,
-  type DebugSettings,
-  errorOf,
-  type RoleCommands,
-  type RouteName
-} from '@hivemind/api'
+import type { DebugChange, DebugReport, DebugSettings, RoleCommands, RouteName } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, type Index, LIMITS, type NodeId, type Ticks } from '@hivemind/base'
 import { type Authority, shape } from '@hivemind/control'
 import type { Asker, ClusterProblem, LogPosition } from '@hivemind/role/protocol'

@@ -1,5 +1,6 @@
 /** Both sides of the calls that show or change the debug settings of an agent, or fetch its report. */
-import { type DebugChange, type DebugReport, type DebugSettings, errorOf } from '@hivemind/api'
+import type { DebugChange, DebugReport, DebugSettings } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import type { CallsNamed, Handlers, Input, Output } from '../calls/table.ts'
 import type { AgentContext } from '../runtime/runtime.ts'

@@ -4,7 +4,7 @@
  * them: not in its session, not on its connection to the leader, and not among the entries that it has yet to apply.
  * The API has one such queue, and each role has one for its writes.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, LIMITS } from '@hivemind/base'
 
 export interface AppendSize {

@@ -9,7 +9,7 @@
  * readers use the same record of outcomes, but go on past such an entry, and say why: http/streams/log-pages.ts and
  * roles/requests/event-history.ts.
  */
-import { API_TIMES, errorOf } from '@hivemind/api'
+import { API_TIMES, errorOf } from '@hivemind/api/internal'
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import type { Kernel } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'

@@ -1,5 +1,5 @@
 /** Reads the events that have taken effect from the log of this node. event-reader.ts adds what only voters have. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import { eventIn, nodeEventsIn } from '@hivemind/control'
 import type { StoredEntry, Wal } from '@hivemind/wal'

@@ -2,7 +2,7 @@
  * Both sides of the call `log-history`, with which a node asks the voters for what its own log lacks. Only voters
  * are asked, because only they are trusted with it.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, type Index, isNodeEventType } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'

@@ -4,7 +4,7 @@
  * the next one. Events, which most entries are, have no rows.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { resourceIn } from '@hivemind/api'
+import { resourceIn } from '@hivemind/api/internal'
 import { type Index, index as toIndex } from '@hivemind/base'
 import type { Envelope, Resource } from '@hivemind/control'
 import type { Db, IndexRow, ResourceName } from '@hivemind/db'

@@ -6,7 +6,7 @@
  * removal names only an ID; its name comes from `RemovalNames`, or else from the earlier entries of the resource.
  */
 import { crc32 } from 'node:zlib'
-import { isActor, isObject, resourceIn, textsIn, type WrittenResource } from '@hivemind/api'
+import { isActor, isObject, resourceIn, textsIn, type WrittenResource } from '@hivemind/api/internal'
 import { type Index, index as toIndex } from '@hivemind/base'
 import { type Control, eventIn } from '@hivemind/control'
 import type { BlockSummary, Db, ResourceName } from '@hivemind/db'

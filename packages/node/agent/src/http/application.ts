@@ -6,7 +6,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { API_LIMITS, errorOf, problemOf, TUNNEL_PATH } from '@hivemind/api'
+import { API_LIMITS, errorOf, problemOf, TUNNEL_PATH } from '@hivemind/api/internal'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { AppendBatcher } from '../events/append-batcher.ts'

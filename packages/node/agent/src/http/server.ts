@@ -7,7 +7,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { ServerOptions } from 'node:https'
 import type { Duplex } from 'node:stream'
-import { API_TIMES, errorOf, problemOf } from '@hivemind/api'
+import { API_TIMES, errorOf, problemOf } from '@hivemind/api/internal'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { VoterAccess } from '../calls/peer-calls.ts'
 import type { Handlers } from '../calls/table.ts'

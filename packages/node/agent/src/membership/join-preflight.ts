@@ -4,7 +4,7 @@
  */
 import { lookup } from 'node:dns/promises'
 import { connect } from 'node:net'
-import { decodeJoinToken, tokenProof } from '@hivemind/api'
+import { decodeJoinToken, tokenProof } from '@hivemind/api/internal'
 import { clusterId, type ErrorDetails, HivemindError, type NodeId, nodeId } from '@hivemind/base'
 import type { PreflightMessage, PreflightReply } from '@hivemind/kernel'
 import { createIdentity, type JoinFrame, libp2pNet, type Net, type NetEvents, splitAddress } from '@hivemind/net'

@@ -1,6 +1,6 @@
 /** A new join token: what the log gets, and the text for the node that joins with it. */
 import { randomBytes } from 'node:crypto'
-import { encodeJoinToken, tokenProof } from '@hivemind/api'
+import { encodeJoinToken, tokenProof } from '@hivemind/api/internal'
 import { type ClusterId, invariant, type NodeId, signedTokenId, type Tags, type WallMs } from '@hivemind/base'
 import type { EntryBodies } from '@hivemind/control'
 import { storedProof } from './token-signature.ts'

@@ -5,7 +5,7 @@
  *
  * Tokens of release 0.1.0 have a hash in the log, and are shown to the peer. Their IDs begin with `t`, not with `k`.
  */
-import { proofHash } from '@hivemind/api'
+import { proofHash } from '@hivemind/api/internal'
 import { isSignedToken, type NodeId } from '@hivemind/base'
 import type { JoinMessage, JoinRequestMessage, PreflightMessage } from '@hivemind/kernel'
 import { type JoinFrame, publicKeyOf, signWith, verifyWith } from '@hivemind/net'

@@ -3,7 +3,7 @@
  * returns as a member.
  */
 import { randomBytes } from 'node:crypto'
-import { decodeJoinToken, tokenProof } from '@hivemind/api'
+import { decodeJoinToken, tokenProof } from '@hivemind/api/internal'
 import { clusterId, HivemindError, nodeId, prng, index as toIndex, wallMs } from '@hivemind/base'
 import { CREATED_BY } from '@hivemind/control'
 import { bootstrapEntries, type JoinPlan, type StartedKernel, startKernel, type Tools } from '@hivemind/kernel'

@@ -7,7 +7,7 @@
  */
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { parseRecoveryKey } from '@hivemind/api'
+import { parseRecoveryKey } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import { removeDurably } from '@hivemind/system'

@@ -3,7 +3,7 @@
  *
  * Values are in memory only. They reach neither the kernel nor its trace, which get encrypted ones.
  */
-import { encodeRecoveryKey } from '@hivemind/api'
+import { encodeRecoveryKey } from '@hivemind/api/internal'
 import { HivemindError, invariant, type NodeId } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import {

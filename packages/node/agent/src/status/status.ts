@@ -1,7 +1,7 @@
 /** The status of this node in the form of the API. The routes, `hivemind-lite` and bug reports all show it. */
 import type { ClusterProblem, DebugState, Joining, Meta, ProblemSummary, Status } from '@hivemind/api'
-import { problemOf } from '@hivemind/api'
 import { underCauses } from '@hivemind/api/health'
+import { problemOf } from '@hivemind/api/internal'
 import { isShutOut, missingCapabilities } from '@hivemind/control'
 import { isBehindLeader, isStale, type NodeView } from '@hivemind/kernel'
 import type { ClusterProblem as KnownProblem } from '@hivemind/role/protocol'

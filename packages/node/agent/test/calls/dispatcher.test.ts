@@ -1,5 +1,5 @@
 /** A handler runs only for a valid call that the audit log has admitted. Method: the real dispatcher and table. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, nodeId } from '@hivemind/base'
 import { start } from '@hivemind/control'
 import t from 'tap'

@@ -2,7 +2,7 @@
  * Goal: the reader returns exactly the events that took effect, or says why it cannot.
  * Method: a voter and a member with real logs and databases, whose calls pass through JSON in one process.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, index, type NodeId, nodeId } from '@hivemind/base'
 import { type Member, start } from '@hivemind/control'
 import t from 'tap'

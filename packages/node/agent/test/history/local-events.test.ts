@@ -1,5 +1,5 @@
 /** Goal: readers get only applied entries that took effect, and miss none. Method: a real log and its outcomes. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { index } from '@hivemind/base'
 import type { Outcome } from '@hivemind/control'
 import t, { type Test } from 'tap'

@@ -1,5 +1,5 @@
 /** Goal: the record never gives an entry a wrong outcome. Method: seeded histories, compared with a plain list. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { epoch, index, term } from '@hivemind/base'
 import * as fc from 'fast-check'
 import t from 'tap'

@@ -1,5 +1,6 @@
 /** Every route refuses a request with too many JSON values. */
-import { PATHS, permissionOf, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { PATHS, permissionOf } from '@hivemind/api/internal'
 import t from 'tap'
 import { raw, startServer } from './fixtures/server.ts'
 

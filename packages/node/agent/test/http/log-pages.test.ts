@@ -2,7 +2,7 @@
  * Goal: a thousand followers of the log cost one disk read, and each gets every entry once and in order.
  * Method: pages over a log that counts its reads, with followers that start and advance at different times.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
 import { LogPages } from '../../src/http/streams/log-pages.ts'

@@ -1,5 +1,5 @@
 /** Goal: whoever receives a join request, or reads the log, can let no other node join with it. */
-import { decodeJoinToken, proofHash, tokenProof } from '@hivemind/api'
+import { decodeJoinToken, proofHash, tokenProof } from '@hivemind/api/internal'
 import { clusterId, nodeId, wallMs } from '@hivemind/base'
 import type { JoinRequestMessage } from '@hivemind/kernel'
 import { decodeJoin } from '@hivemind/wire'

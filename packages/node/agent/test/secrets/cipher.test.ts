@@ -1,6 +1,6 @@
 /** Secrets are encrypted for one name and version, and recovery keys find typing errors. */
 import { randomBytes } from 'node:crypto'
-import { encodeRecoveryKey } from '@hivemind/api'
+import { encodeRecoveryKey } from '@hivemind/api/internal'
 import t from 'tap'
 import { createKey, keyId, seal, unseal } from '../../src/secrets/cipher.ts'
 import { decodeRecoveryKey } from '../../src/secrets/keyring.ts'

@@ -1,5 +1,6 @@
 /** Finds the route whose permission a command needs, from the words of the command. Pure. */
-import { PATHS, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { PATHS } from '@hivemind/api/internal'
 import { usageError } from '@hivemind/command'
 
 /** Nouns of commands whose routes have another one. */

@@ -2,7 +2,8 @@
  * What a revoked token or a removed person has left in use. Only the admin knows whether a token has leaked or is
  * merely replaced, so this is a list with commands, and neither a problem nor an automatic removal.
  */
-import { type Client, isActor, type Resource, SETUP_TOKEN_PREFIX } from '@hivemind/api'
+import type { Client, Resource } from '@hivemind/api'
+import { isActor, SETUP_TOKEN_PREFIX } from '@hivemind/api/internal'
 import { HivemindError, readScope } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import type { Leftover, RevokedActor } from '@hivemind/command/clients'

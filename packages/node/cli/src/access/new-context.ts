@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
 import { join } from 'node:path'
-import { SETUP_TOKEN_PREFIX } from '@hivemind/api'
+import { SETUP_TOKEN_PREFIX } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import {
   changeContexts,
@@ -72,7 +72,7 @@ export async function reachAgent(
   env: Environment,
   timeoutMs: number
 ): Promise<SavedContext> {
-  const { pinnedCertificate, urlOf } = await import('@hivemind/api')
+  const { pinnedCertificate, urlOf } = await import('@hivemind/api/internal')
   const addr = urlOf({ host, port })
   const attempt = async (way: SavedContext): Promise<SavedContext> => {
     const via = proxyOption(addr, way, env)

@@ -2,7 +2,8 @@
  * What `access-token`, `person` and `auth` share: the options for a permission, for the scope of a deployer and for
  * the events of a producer, and the revocation of all tokens of a person.
  */
-import type { Client, RoutePermission } from '@hivemind/api'
+import type { Client } from '@hivemind/api'
+import type { RoutePermission } from '@hivemind/api/internal'
 import {
   eventTypesFlaw,
   formatExactSize,

@@ -1,5 +1,6 @@
 /** Signs in with a login from a link. The secret of the new token never leaves this machine. */
-import { type Client, newAccessToken, readLogin } from '@hivemind/api'
+import type { Client } from '@hivemind/api'
+import { newAccessToken, readLogin } from '@hivemind/api/internal'
 import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
 
 interface SignedIn {

@@ -1,7 +1,8 @@
 /** `log append -`: reads events from the lines of stdin, and sends them in batches as they arrive. */
 import { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
-import { API_LIMITS, type AppendResult, breaksDeclaration, eventJson, type NewEvent, problemOf } from '@hivemind/api'
+import type { AppendResult, NewEvent } from '@hivemind/api'
+import { API_LIMITS, breaksDeclaration, eventJson, problemOf } from '@hivemind/api/internal'
 import { type ErrorDetails, HivemindError, parseJson } from '@hivemind/base'
 import { type Context, usageError } from '@hivemind/command'
 import { textLines } from '@hivemind/command/input'

@@ -1,14 +1,8 @@
 /** Sends the events of one `log append` to the agent: exactly once, or as a dry run. */
 
 import { randomBytes } from 'node:crypto'
-import {
-  type AppendResult,
-  breaksDeclaration,
-  type NewEvent,
-  problemOf,
-  spoilsSession,
-  unverifiedError
-} from '@hivemind/api'
+import type { AppendResult, NewEvent } from '@hivemind/api'
+import { breaksDeclaration, problemOf, spoilsSession, unverifiedError } from '@hivemind/api/internal'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '@hivemind/command'
 import { errorFromProblem, printable, reasonOf } from '@hivemind/command/output'

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { EXPIRY_WARNING_MS, readAccessToken, SETUP_TOKEN_PREFIX } from '@hivemind/api'
+import { EXPIRY_WARNING_MS, readAccessToken, SETUP_TOKEN_PREFIX } from '@hivemind/api/internal'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import {
   type AgentLocation,

@@ -8,8 +8,9 @@
 import { accessSync, constants, existsSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import type { Args, Client, PATHS, Reply } from '@hivemind/api'
+import type { Args, Client, Reply } from '@hivemind/api'
 import type { LiteServices, LiteSummary } from '@hivemind/api/health'
+import type { PATHS } from '@hivemind/api/internal'
 import {
   HivemindError,
   LITE_SOCKET_VARIABLE,

@@ -1,6 +1,7 @@
 /** The end of every command that has changed something: it waits for the effect, and names what did not follow. */
 
-import { API_TIMES, type LaggingNode } from '@hivemind/api'
+import type { LaggingNode } from '@hivemind/api'
+import { API_TIMES } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { warningOf } from '../warning-types.ts'

@@ -1,4 +1,4 @@
-import type { JoinTokenText } from '@hivemind/api'
+import type { JoinTokenText } from '@hivemind/api/internal'
 import type { ErrorDetails } from '@hivemind/base'
 import t from 'tap'
 import { type PeerProbe, peerChecks, preflightExitCode } from '../../src/commands/cluster/join.ts'

@@ -1,4 +1,5 @@
-import type { Joining, JoinTokenText } from '@hivemind/api'
+import type { Joining } from '@hivemind/api'
+import type { JoinTokenText } from '@hivemind/api/internal'
 import { Progress } from '@hivemind/command/output'
 import t from 'tap'
 import { JoinSteps } from '../../src/commands/cluster/join.ts'

@@ -1,5 +1,5 @@
 /** The name of the token that `setup` makes. */
-import { newAccessToken, readAccessToken } from '@hivemind/api'
+import { newAccessToken, readAccessToken } from '@hivemind/api/internal'
 import t from 'tap'
 import { setupTokenName } from '../../src/access/new-context.ts'
 

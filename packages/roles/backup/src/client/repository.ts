@@ -1,5 +1,5 @@
 /** Reads what opens a repository: its location, the keys of its server, and the recovery key. */
-import { encodeRecoveryKey, parseRecoveryKey } from '@hivemind/api'
+import { encodeRecoveryKey, parseRecoveryKey } from '@hivemind/api/internal'
 import { type Context, usageError } from '@hivemind/command'
 import { readRecoveryKey, readText } from '@hivemind/command/input'
 import { backupLocation } from '@hivemind/contracts'

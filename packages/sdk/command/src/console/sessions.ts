@@ -3,7 +3,7 @@
  * the proxy: the browser never has a token that works anywhere else.
  */
 import { setMaxListeners } from 'node:events'
-import { newLogin, readAccessToken, readLogin } from '@hivemind/api'
+import { newLogin, readAccessToken, readLogin } from '@hivemind/api/internal'
 
 const SESSION_MS = 12 * 3_600_000
 /** A new session beyond this number ends the oldest one. */

@@ -1,8 +1,8 @@
 /** Passes requests of a browser on to an agent, with the credentials of the command. */
 import type { Agent, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
-import { DEADLINE_HEADER, errorOf, READ_ONLY_HEADER } from '@hivemind/api'
 import { type Endpoint, endpointOf } from '@hivemind/api/endpoint'
+import { DEADLINE_HEADER, errorOf, READ_ONLY_HEADER } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import type { Credentials } from '../discovery/credentials.ts'
 

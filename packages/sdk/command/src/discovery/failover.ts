@@ -6,7 +6,8 @@
  * certificates are learned only from a voter that was verified in that way.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Client, connect, errorOf, type VoterPort } from '@hivemind/api'
+import { type Client, connect, type VoterPort } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import type { Gateway, NamedContext } from './contexts.ts'
 import type { Environment } from './discovery.ts'

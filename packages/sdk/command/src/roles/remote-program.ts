@@ -40,7 +40,7 @@ export async function startProgram(
       const more = { ...options.more, tunnel: true }
       return throughTunnel(await openCommandTunnel(context, role, command, input, { ...options, more }))
     } catch (error) {
-      if (!(await import('@hivemind/api')).lacksTunnels(error)) throw error
+      if (!(await import('@hivemind/api/internal')).lacksTunnels(error)) throw error
     }
   }
   const { rows, node, id } = await readSessionStart(await sendCommand(context, role, command, input, options), role)

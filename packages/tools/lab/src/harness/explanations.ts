@@ -1,5 +1,6 @@
 /** What `hivemind why` tells of the machines and guests of a demo, before their cluster is deleted. */
-import { type Client, type Explanation, resourceIn } from '@hivemind/api'
+import type { Client, Explanation } from '@hivemind/api'
+import { resourceIn } from '@hivemind/api/internal'
 import { explanationText, localZone } from '@hivemind/command/health'
 import type { Style } from '@hivemind/command/output'
 

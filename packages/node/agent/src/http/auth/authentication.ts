@@ -8,7 +8,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
-import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
+import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api/internal'
 import { type Claimant, parsePeerAddress, type TokenScope } from '@hivemind/base'
 import {
   authorityOf,

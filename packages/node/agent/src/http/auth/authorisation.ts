@@ -2,7 +2,8 @@
  * Authorisation: decides whether a caller may make a call. The definition of each route names the permission that it
  * needs. Some log entries need a higher permission than their route, and an unknown path needs that of a viewer.
  */
-import { errorOf, isOpenToDeployers, permissionOf, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { errorOf, isOpenToDeployers, permissionOf } from '@hivemind/api/internal'
 import { HivemindError, invariant } from '@hivemind/base'
 import type { Operation } from '@hivemind/catalogue'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'

@@ -2,7 +2,7 @@
  * A node that is behind may not know that a token was revoked, and cannot catch up to find out. So it asks the leader
  * about each token that its own state accepts.
  */
-import { readAccessToken } from '@hivemind/api'
+import { readAccessToken } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import type { Authority } from '@hivemind/control'
 import { isBehindLeader } from '@hivemind/kernel'

@@ -3,7 +3,8 @@
  * of its own types, and learns nothing else about the cluster.
  */
 import { hash } from 'node:crypto'
-import { errorOf, type Meta, type RouteName, readAccessToken } from '@hivemind/api'
+import type { Meta, RouteName } from '@hivemind/api'
+import { errorOf, readAccessToken } from '@hivemind/api/internal'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { producerSession } from '@hivemind/control'
 import type { Caller } from './authentication.ts'

@@ -5,7 +5,8 @@
  * only if a quorum has recently confirmed, through a read index, that this node is up to date. A node that is
  * behind has the leader confirm each token, also for reads.
  */
-import { permissionOf, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { permissionOf } from '@hivemind/api/internal'
 import { HivemindError, TIMES } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
 import type { PeerCalls } from '../../calls/peer-calls.ts'

@@ -1,6 +1,7 @@
 /** What a handler works with: the validated call, the services of the agent, and the envelope of its response. */
 import type { IncomingHttpHeaders } from 'node:http'
-import { API_VERSION, type Checked, type Meta, type Reply, type RouteName } from '@hivemind/api'
+import type { Meta, Reply, RouteName } from '@hivemind/api'
+import { API_VERSION, type Checked } from '@hivemind/api/internal'
 import { type HivemindError, TIMES } from '@hivemind/base'
 import type { VoterAccess } from '../../calls/peer-calls.ts'
 import type { AppendBatcher } from '../../events/append-batcher.ts'

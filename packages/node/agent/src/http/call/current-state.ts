@@ -2,7 +2,8 @@
  * Makes a node catch up before it handles a write. A handler finds names, checks conditions and answers "already so" or
  * "not found" from this node's state, and none of that is true on a node that is behind.
  */
-import { PATHS, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { PATHS } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../../errors.ts'
 import type { AnyCall, Handlers } from './call.ts'

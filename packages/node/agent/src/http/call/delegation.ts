@@ -2,7 +2,7 @@
  * Delegation: a node that does not vote may not change the cluster, but its callers may when they show an access token.
  * Their call is then carried out by a voter, which checks the token itself.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { type Claimant, HivemindError } from '@hivemind/base'
 import type { VoterAccess } from '../../calls/peer-calls.ts'
 import type { Input, Values } from '../../calls/table.ts'

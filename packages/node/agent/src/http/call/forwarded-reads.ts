@@ -2,8 +2,9 @@
  * Reads whose answer only one node has. The agent that gets the call checks its caller, and then asks that node in its
  * own name. No token travels, because the other node may be one that must not learn it.
  */
-import { errorOf, type Reply, type RouteName } from '@hivemind/api'
+import type { Reply, RouteName } from '@hivemind/api'
 import { contract } from '@hivemind/api/contract'
+import { errorOf } from '@hivemind/api/internal'
 import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
 import { checkVoterOnly } from '@hivemind/control'
 import type { VoterAccess } from '../../calls/peer-calls.ts'

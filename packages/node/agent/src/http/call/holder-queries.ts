@@ -1,5 +1,5 @@
 /** Sends a query of the agent's own to a holder of a role, which may be a node that lies or stalls. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { askerOf } from '../auth/authorisation.ts'
 import type { AnyCall } from './call.ts'

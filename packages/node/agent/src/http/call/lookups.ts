@@ -1,5 +1,5 @@
 /** Finds the members and resources that a call names, for the handlers of several nouns. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { didYouMean, HivemindError } from '@hivemind/base'
 import { type Control, nameKey, type Resource } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'

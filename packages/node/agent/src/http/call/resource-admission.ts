@@ -1,6 +1,6 @@
 /** Admission control for each write of a resource: first the caller's rights, then the roles, then its losses. */
 
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, hostBitsFlaw } from '@hivemind/base'
 import { operatorRightsOf } from '@hivemind/catalogue'
 import {

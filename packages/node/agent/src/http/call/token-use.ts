@@ -3,7 +3,7 @@
  *
  * No call waits for this write. If it fails, for example without a quorum, this agent tries again on the next day.
  */
-import { readAccessToken } from '@hivemind/api'
+import { readAccessToken } from '@hivemind/api/internal'
 import { TOKEN_KIND } from '@hivemind/control'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { DelegatedCall } from './delegation.ts'

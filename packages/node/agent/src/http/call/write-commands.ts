@@ -3,7 +3,8 @@
  * `catchUp` and `waitForApplied` wait until this node's state is recent enough to be read.
  */
 import { hash, randomBytes } from 'node:crypto'
-import { errorOf, type Written } from '@hivemind/api'
+import type { Written } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { type ErrorCode, type ErrorDetails, HivemindError, type Index, invariant } from '@hivemind/base'
 import { checkUnderstood, type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
 import type { Answer, ProposeResult, Request } from '@hivemind/kernel'

@@ -1,5 +1,5 @@
 /** A call that the gate has let in, with what it has taken from its caller's share. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 
 /** Gives back a part of a share, or ends a watch. It may be called again. */

@@ -7,7 +7,8 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
-import { API_LIMITS, errorOf, PATHS, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { API_LIMITS, errorOf, PATHS } from '@hivemind/api/internal'
 import { HivemindError, isTokenActor, LIMITS, SharedLimit } from '@hivemind/base'
 import { mapInSlices } from '../../os/slices.ts'
 import type { LocalNode } from '../../status/local-node.ts'

@@ -6,7 +6,8 @@
  * costly append is parsed event by event. The generators yield between their steps, for `runInSlices`.
  */
 import { isUtf8 } from 'node:buffer'
-import { API_LIMITS, errorOf, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { API_LIMITS, errorOf } from '@hivemind/api/internal'
 import {
   cutField,
   decodeText,

@@ -1,8 +1,8 @@
 /** The certificate of the HTTPS port: one that the agent makes for itself and keeps, or files that an admin names. */
 import { createPrivateKey, webcrypto, X509Certificate } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
-import { errorOf } from '@hivemind/api'
 import { pinFor } from '@hivemind/api/endpoint'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, ipFamily } from '@hivemind/base'
 import { readAtMost } from '@hivemind/system'
 

@@ -1,7 +1,7 @@
 /** The settings of the HTTPS port, in `https.json` of the data directory; without the file it is closed. */
 
 import { existsSync, readFileSync } from 'node:fs'
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { decodeText, HivemindError, parseHostPort, parseJson, withPort } from '@hivemind/base'
 import { renameDurably } from '@hivemind/system'
 import { networksOf } from '../../os/networks.ts'

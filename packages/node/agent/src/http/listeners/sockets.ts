@@ -4,7 +4,7 @@
  */
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs'
 import { connect, type Server } from 'node:net'
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { EXIT, HivemindError, type HostPort, withPort } from '@hivemind/base'
 import { isTransient } from '../../errors.ts'
 

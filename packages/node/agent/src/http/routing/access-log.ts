@@ -5,7 +5,8 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { PATHS, REQUEST_ID_HEADER, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { PATHS, REQUEST_ID_HEADER } from '@hivemind/api/internal'
 import { NAMES } from '@hivemind/base'
 import type { FastifyInstance } from 'fastify'
 import type { Log } from '../../os/logging.ts'

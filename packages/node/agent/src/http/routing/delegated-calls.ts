@@ -1,5 +1,5 @@
 /** Carries out the calls of other nodes: forwarded reads, and calls that the token of their caller permits. */
-import { errorOf, PATHS } from '@hivemind/api'
+import { errorOf, PATHS } from '@hivemind/api/internal'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { runInSlices } from '../../os/slices.ts'
 import { type Caller, hostOf, tokenHolder } from '../auth/authentication.ts'

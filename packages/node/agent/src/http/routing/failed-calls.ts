@@ -2,7 +2,8 @@
  * What happens when a call fails: whatever was thrown becomes the details of an error, and a call that was refused for
  * lack of permission is recorded in the audit log.
  */
-import { errorOf, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import type { AuditLog } from '../../audit/audit-log.ts'
 import type { Caller } from '../auth/authentication.ts'

@@ -1,15 +1,7 @@
 /** The router: registers every route with fastify, validates a request against its definition, and runs its handler. */
 import { Readable } from 'node:stream'
-import {
-  DEADLINE_HEADER,
-  errorOf,
-  PATHS,
-  permissionOf,
-  type Reply,
-  type RouteName,
-  STREAM_ROUTES,
-  TEXT_ROUTES
-} from '@hivemind/api'
+import type { Reply, RouteName } from '@hivemind/api'
+import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, STREAM_ROUTES, TEXT_ROUTES } from '@hivemind/api/internal'
 import { type RouteRequest, requestOf } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'

@@ -3,7 +3,7 @@
  * its lines in order, in slices.
  */
 import type { Socket } from 'node:net'
-import { API_LIMITS, API_TIMES, errorOf, NdjsonReader } from '@hivemind/api'
+import { API_LIMITS, API_TIMES, errorOf, NdjsonReader } from '@hivemind/api/internal'
 import { cutField, HivemindError } from '@hivemind/base'
 import { runInSlices } from '../../os/slices.ts'
 import type { Release } from '../gate/admission.ts'

@@ -1,5 +1,5 @@
 /** A stream that another node has delegated ends with its token. That node cannot be trusted to end it. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { Streamed } from './streamed.ts'
 

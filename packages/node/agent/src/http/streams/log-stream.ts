@@ -1,5 +1,6 @@
 /** The stream of `/v1/log/follow`: entries, the progress of a filter, and whether this node is cut off. */
-import { API_TIMES, type FollowProgress, type FollowStatus } from '@hivemind/api'
+import type { FollowProgress, FollowStatus } from '@hivemind/api'
+import { API_TIMES } from '@hivemind/api/internal'
 import { index as toIndex } from '@hivemind/base'
 import type { Events } from '../../events/event-reader.ts'
 import { metaOf, type StatusSource } from '../../status/status.ts'

@@ -1,6 +1,6 @@
 /** Warns before access tokens, join tokens and the certificate of the HTTPS port expire. */
 import { X509Certificate } from 'node:crypto'
-import { EXPIRY_WARNING_MS, SETUP_TOKEN_PREFIX } from '@hivemind/api'
+import { EXPIRY_WARNING_MS, SETUP_TOKEN_PREFIX } from '@hivemind/api/internal'
 import {
   type Control,
   type JournalPosition,

@@ -1,7 +1,7 @@
 /** Appends of different clients share a request to the leader, but neither their results nor their refusals. */
 import { Agent } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import type { Draft } from '@hivemind/control'
 import type { Answer, ProposeResult } from '@hivemind/kernel'
 import t from 'tap'

@@ -1,5 +1,5 @@
 /** An agent sends only a window of events to the leader at a time. Uses the real server over a fake node. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, LIMITS } from '@hivemind/base'
 import t from 'tap'
 import { AppendQueue } from '../../../src/events/append-queue.ts'

@@ -4,7 +4,8 @@
  * answers, as one seed decides; or the agent refuses. SEED=n repeats another run.
  */
 
-import { type Client, connect, errorOf } from '@hivemind/api'
+import { type Client, connect } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { draw, type ErrorDetails, HivemindError, index, prng, type RandomSource } from '@hivemind/base'
 import t from 'tap'
 import { breakingProxy } from '../fixtures/breaking-proxy.ts'

@@ -1,6 +1,6 @@
 /** A costly append is parsed event by event and proposed in parts, with the same results as a cheap one. */
 import { request } from 'node:http'
-import { API_LIMITS, errorOf } from '@hivemind/api'
+import { API_LIMITS, errorOf } from '@hivemind/api/internal'
 import { LIMITS } from '@hivemind/base'
 import t, { type Test } from 'tap'
 import { until } from '../../../../../../test/rig/until.ts'

@@ -1,5 +1,5 @@
 /** A node that is behind has the leader confirm each token. */
-import { newAccessToken } from '@hivemind/api'
+import { newAccessToken } from '@hivemind/api/internal'
 import type { Authority } from '@hivemind/control'
 import t from 'tap'
 import { unknownCall } from '../../../src/calls/dispatcher.ts'

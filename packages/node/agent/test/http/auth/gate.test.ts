@@ -1,7 +1,7 @@
 /** What is open lasts only as long as the permission with which it began. test/gate/ has all ways in. */
 import { mock } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { newAccessToken, readAccessToken } from '@hivemind/api'
+import { newAccessToken, readAccessToken } from '@hivemind/api/internal'
 import { nameKey, TOKEN_KIND } from '@hivemind/control'
 import t, { type Test } from 'tap'
 import { ANONYMOUS, asViewer, type Caller, tokenHolder } from '../../../src/http/auth/authentication.ts'

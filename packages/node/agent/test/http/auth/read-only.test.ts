@@ -1,5 +1,6 @@
 /** The read-only header reduces any caller to a viewer, also on the socket, and calls from other sites are refused. */
-import { PATHS, permissionOf, READ_ONLY_HEADER, type RouteName } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
+import { PATHS, permissionOf, READ_ONLY_HEADER } from '@hivemind/api/internal'
 import t from 'tap'
 import { raw, startServer } from '../fixtures/server.ts'
 

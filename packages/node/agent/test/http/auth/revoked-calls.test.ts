@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { Agent, get } from 'node:http'
 import { mock } from 'node:test'
-import { newAccessToken } from '@hivemind/api'
+import { newAccessToken } from '@hivemind/api/internal'
 import { nameKey, TOKEN_KIND } from '@hivemind/control'
 import t from 'tap'
 import { until } from '../../../../../../test/rig/until.ts'

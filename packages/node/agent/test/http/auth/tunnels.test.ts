@@ -1,7 +1,8 @@
 /** Who gets the WebSocket of a tunnel. test/applications/tunnels.test.ts has tunnels that reach a role. */
 import { once } from 'node:events'
 import { mock } from 'node:test'
-import { connect, TUNNEL_PATH } from '@hivemind/api'
+import { connect } from '@hivemind/api'
+import { TUNNEL_PATH } from '@hivemind/api/internal'
 import t from 'tap'
 import { WebSocket } from 'ws'
 import { LOAD_LIMITS } from '../../../src/http/gate/gate.ts'

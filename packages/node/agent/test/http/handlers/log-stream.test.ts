@@ -3,7 +3,8 @@
  * Method: entries are appended while streams are read and cut, and while the server restarts.
  */
 import { connect as dial } from 'node:net'
-import { connect, errorOf, type FollowProgress } from '@hivemind/api'
+import { connect, type FollowProgress } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import t from 'tap'
 import { FakeNode, joiningView } from '../fixtures/fake-node.ts'
 import { newSocketPath, raw, startServer } from '../fixtures/server.ts'

@@ -3,8 +3,9 @@
  * Method: each route is called once through the client, and the answer is parsed strictly with the contract's schema.
  */
 
-import { decodeJoinToken, PATHS, type RouteName, tokenProof } from '@hivemind/api'
+import type { RouteName } from '@hivemind/api'
 import { contract, type RouteContract } from '@hivemind/api/contract'
+import { decodeJoinToken, PATHS, tokenProof } from '@hivemind/api/internal'
 import { nodeId, wallMs } from '@hivemind/base'
 import t from 'tap'
 import { accountActor } from '../../../src/audit/actors.ts'

@@ -1,5 +1,6 @@
 /** Single sign-on through a node that does not vote. */
-import { connect, newAccessToken } from '@hivemind/api'
+import { connect } from '@hivemind/api'
+import { newAccessToken } from '@hivemind/api/internal'
 import { type NodeId, nodeId } from '@hivemind/base'
 import t from 'tap'
 import type { DelegatedCall } from '../../../src/http/call/delegation.ts'

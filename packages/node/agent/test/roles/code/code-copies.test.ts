@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { newAccessToken } from '@hivemind/api'
+import { newAccessToken } from '@hivemind/api/internal'
 import { LIMITS, type NodeId, nodeId, wallMs } from '@hivemind/base'
 import { nameKey, start } from '@hivemind/control'
 import t, { type Test } from 'tap'

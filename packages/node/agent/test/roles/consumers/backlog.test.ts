@@ -1,5 +1,5 @@
 /** Goal: the offer to a consumer that returns repeats nothing and skips nothing without saying so. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, index, nodeId } from '@hivemind/base'
 import { type ConsumerSpec, fenceOf } from '@hivemind/control'
 import t from 'tap'

@@ -1,5 +1,5 @@
 /** A log in memory, with the real state machine, in which the role `ledger` has the consumer `orders`. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { clusterId, HivemindError, type Index, index, nodeId, term, wallMs } from '@hivemind/base'
 import {
   type Consumer,

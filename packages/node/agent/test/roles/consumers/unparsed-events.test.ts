@@ -3,7 +3,7 @@
  * Method: real logs with seeded entries are read in both ways, and one is delivered to a real role process.
  */
 import { strictEqual } from 'node:assert'
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { draw, type Index, index, prng, term } from '@hivemind/base'
 import type { Envelope, Outcome } from '@hivemind/control'
 import type { LogEntry } from '@hivemind/wal'

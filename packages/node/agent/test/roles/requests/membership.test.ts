@@ -1,10 +1,10 @@
 /** Goal: a role admits and removes nodes only while it holds its role, and removes a live node only after its drain. */
-import { decodeJoinToken, tokenProof } from '@hivemind/api'
+import { decodeJoinToken, tokenProof } from '@hivemind/api/internal'
 import { index, nodeId, wallMs } from '@hivemind/base'
 import { type Control, type Draft, nameKey, type ProcessDefinition, start } from '@hivemind/control'
 import t from 'tap'
-import { storedProof } from '../../../src/membership/token-signature.ts'
 import { PeerCalls } from '../../../src/calls/peer-calls.ts'
+import { storedProof } from '../../../src/membership/token-signature.ts'
 import { membershipRequests } from '../../../src/roles/requests/membership.ts'
 import { role } from '../../fixtures/role-node.ts'
 

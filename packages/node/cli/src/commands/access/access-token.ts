@@ -1,5 +1,6 @@
 /** `hivemind access-token`: creates, lists and revokes access tokens. Each is a resource that holds only a hash. */
-import { type Client, newAccessToken } from '@hivemind/api'
+import type { Client } from '@hivemind/api'
+import { newAccessToken } from '@hivemind/api/internal'
 import {
   EXIT,
   type ExitCode,

@@ -1,6 +1,7 @@
 /** `hivemind auth`: signs in and out, tells what the caller may do, and sets the provider for single sign-on. */
 
-import { type CallerAccess, type Client, parseLoginLink, readAccessToken, readLogin } from '@hivemind/api'
+import type { CallerAccess, Client } from '@hivemind/api'
+import { parseLoginLink, readAccessToken, readLogin } from '@hivemind/api/internal'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { permissionText } from '@hivemind/catalogue'
 import { type AnyCommand, type Context, chosen, defineCommand, keepToken, usageError } from '@hivemind/command'

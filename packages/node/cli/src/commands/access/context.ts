@@ -37,7 +37,7 @@ export const contextAdd = defineCommand({
     const before = readContexts(env)
     if (Object.hasOwn(before.contexts, name) && !replace)
       throw usageError(`there is already a context "${name}"`, 'Add --replace, or choose another name.')
-    const { parseLoginLink } = await import('@hivemind/api')
+    const { parseLoginLink } = await import('@hivemind/api/internal')
     const { signIn } = await import('../../access/sign-in.ts')
     const { login, ...agent } = parseLoginLink(link)
     const saved = await reachAgent(agent, env, globals.timeout)
@@ -88,7 +88,7 @@ export const contextList = defineCommand({
   operands: [],
   options: {},
   async run(_given, { io: { env }, output }) {
-    const { readAccessToken } = await import('@hivemind/api')
+    const { readAccessToken } = await import('@hivemind/api/internal')
     const { current, contexts } = readContexts(env)
     const items = Object.entries(contexts).map(([name, { addr, token = '' }]) => ({
       name,

@@ -3,7 +3,8 @@
  * ten minutes.
  */
 import { randomBytes } from 'node:crypto'
-import { type Client, loginLink, newLogin } from '@hivemind/api'
+import type { Client } from '@hivemind/api'
+import { loginLink, newLogin } from '@hivemind/api/internal'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten } from '@hivemind/command/output'

@@ -2,7 +2,8 @@
  * `hivemind secret`: manages the secrets that roles read, and the key that encrypts them. No command prints a value.
  */
 
-import { type Client, newRecoveryKey, type Secret } from '@hivemind/api'
+import type { Client, Secret } from '@hivemind/api'
+import { newRecoveryKey } from '@hivemind/api/internal'
 import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { announce, confirm, readRecoveryKey, readSecretValue } from '@hivemind/command/input'

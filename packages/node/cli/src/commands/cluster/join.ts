@@ -3,7 +3,8 @@
  *
  * With `--explain`, the agent only runs its join preflight, whose results become a list of checks for each peer.
  */
-import type { Client, Joining, JoinTokenText, Status } from '@hivemind/api'
+import type { Client, Joining, Status } from '@hivemind/api'
+import type { JoinTokenText } from '@hivemind/api/internal'
 import {
   areCompatible,
   type ErrorDetails,

@@ -1,6 +1,7 @@
 /** `hivemind log`: appends to the replicated log, and reads, searches and exports its entries. */
 import { once } from 'node:events'
-import { type Client, eventJson, type LogRow } from '@hivemind/api'
+import type { Client, LogRow } from '@hivemind/api'
+import { eventJson } from '@hivemind/api/internal'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, timeIn, usageError } from '@hivemind/command'
 import { jsonArgument } from '@hivemind/command/input'

@@ -1,6 +1,7 @@
 /** `hivemind problems`: lists what is wrong in the cluster, and mutes a problem for a time. */
-import { type ClusterProblem, errorOf } from '@hivemind/api'
+import type { ClusterProblem } from '@hivemind/api'
 import { INCOMPLETE, verdictOf } from '@hivemind/api/health'
+import { errorOf } from '@hivemind/api/internal'
 import { didYouMean, EXIT, type ExitCode, HivemindError, hivemind, shellLine } from '@hivemind/base'
 import { defineCommand, timeIn, usageError } from '@hivemind/command'
 import { endedText, problemsText, reasonText, withRoleErrors } from '@hivemind/command/health'

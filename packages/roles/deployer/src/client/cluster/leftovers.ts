@@ -2,7 +2,8 @@
  * What a revoked token has left in applications, and the commands that remove it. This reads the resources itself, so
  * that it also works while no deployer answers.
  */
-import { type Client, isActor } from '@hivemind/api'
+import type { Client } from '@hivemind/api'
+import { isActor } from '@hivemind/api/internal'
 import { coversApp, hivemind, shellLine } from '@hivemind/base'
 import type { Leftover, RevokedActor } from '@hivemind/command/clients'
 import { appOfImage, GUEST_KINDS, isOpenRun } from '@hivemind/contracts'

@@ -2,7 +2,8 @@
  * Appends the events of a call. The leader checks each against its declared type, and refuses only that event, because
  * a client may have packed the appends of many callers into one request.
  */
-import { type AppendResult, errorOf as apiErrorOf, breaksDeclaration, problemOf, type Reply } from '@hivemind/api'
+import type { AppendResult, Reply } from '@hivemind/api'
+import { errorOf as apiErrorOf, breaksDeclaration, problemOf } from '@hivemind/api/internal'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Draft, errorOf } from '@hivemind/control'
 import { isAgentSession, lowSpaceError } from '@hivemind/kernel'

@@ -2,7 +2,7 @@
  * Finds an event that reuses the session and sequence number of a different one. A session remembers only where its
  * commands were applied, so the agent compares the event with the entry there.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { type Draft, eventIn } from '@hivemind/control'
 import type { ProposeResult } from '@hivemind/kernel'

@@ -1,5 +1,6 @@
 /** The handlers for the HTTPS port of an agent. */
-import { errorOf, type Https, type VoterPort } from '@hivemind/api'
+import type { Https, VoterPort } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, hostBitsFlaw, type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
 import { isShutOut, isUnreachable } from '@hivemind/control'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'

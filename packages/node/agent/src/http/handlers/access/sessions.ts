@@ -1,13 +1,6 @@
 /** The handlers for a caller's session: show its identity and permissions, log in with a link, and log out. */
-import {
-  type CallerAccess,
-  errorOf,
-  PATHS,
-  permissionOf,
-  type RouteName,
-  readAccessToken,
-  readLogin
-} from '@hivemind/api'
+import type { CallerAccess, RouteName } from '@hivemind/api'
+import { errorOf, PATHS, permissionOf, readAccessToken, readLogin } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import {

@@ -7,7 +7,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import {
   checkVoterOnly,

@@ -1,5 +1,6 @@
 /** The handlers for broadcasts, which are best-effort messages to all nodes that are not stored in the log. */
-import { API_TIMES, type Broadcast as ApiBroadcast } from '@hivemind/api'
+import type { Broadcast as ApiBroadcast } from '@hivemind/api'
+import { API_TIMES } from '@hivemind/api/internal'
 import type { Broadcast } from '../../../calls/broadcasts.ts'
 import { timeText } from '../../../os/time.ts'
 import { type HandlersOf, one, type Service } from '../../call/call.ts'

@@ -1,5 +1,5 @@
 /** The handlers for the progress of this agent while it joins a cluster. */
-import { API_TIMES } from '@hivemind/api'
+import { API_TIMES } from '@hivemind/api/internal'
 import { joinProgress } from '../../../status/status.ts'
 import { type HandlersOf, one, type Service } from '../../call/call.ts'
 import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'

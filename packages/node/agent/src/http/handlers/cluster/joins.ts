@@ -1,5 +1,6 @@
 /** The handlers for join tokens and join requests, with which a cluster admits new nodes. */
-import { errorOf, type JoinRequest, type JoinToken } from '@hivemind/api'
+import type { JoinRequest, JoinToken } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, wallMs } from '@hivemind/base'
 import {
   dataOn,

@@ -1,6 +1,7 @@
 /** The handlers for the replicated log: append events, and read, follow and search its entries. */
 
-import { API_VERSION, type Consistency, errorOf, isObject, type LogPage, type LogRow } from '@hivemind/api'
+import type { Consistency, LogPage, LogRow } from '@hivemind/api'
+import { API_VERSION, errorOf, isObject } from '@hivemind/api/internal'
 import { HivemindError, type Index, index } from '@hivemind/base'
 import { rowOf, rowWithOutcome } from '../../../history/log-rows.ts'
 import { readPosition } from '../../../history/position.ts'

@@ -2,7 +2,8 @@
  * The handler for the stream of changes, which tells a live view what to read again. An event has only the names of
  * topics, so the changes for a slow client are merged and need no queue.
  */
-import { API_TIMES, type Changes } from '@hivemind/api'
+import type { Changes } from '@hivemind/api'
+import { API_TIMES } from '@hivemind/api/internal'
 import { metaOf } from '../../../status/status.ts'
 import type { Call, HandlersOf } from '../../call/call.ts'
 import { AutoResetEvent, eventText, Streamed } from '../../streams/streamed.ts'

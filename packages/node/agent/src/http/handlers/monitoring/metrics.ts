@@ -2,7 +2,8 @@
  * The handlers for metrics, the resource usage of nodes, and service discovery. The targets for Prometheus have the
  * format of its `http_sd_configs`.
  */
-import { errorOf, METRICS_MEDIA, type NodeUsage, type TargetGroup } from '@hivemind/api'
+import type { NodeUsage, TargetGroup } from '@hivemind/api'
+import { errorOf, METRICS_MEDIA } from '@hivemind/api/internal'
 import { usageSample } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { MemberView } from '@hivemind/kernel'

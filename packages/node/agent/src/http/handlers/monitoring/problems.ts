@@ -1,6 +1,7 @@
 /** The handlers for the problems of the cluster: list present and past problems, and mute them. */
 import { hash } from 'node:crypto'
-import { type EndedProblem, errorOf, type Written } from '@hivemind/api'
+import type { EndedProblem, Written } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { type Draft, MUTE_KIND } from '@hivemind/control'
 import { keyOf } from '../../../monitoring/finding.ts'

@@ -1,5 +1,5 @@
 /** The handler for `hivemind why`, which explains what is wrong with an object and how the object reached its state. */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { didYouMean, HivemindError, type TokenScope } from '@hivemind/base'
 import { History } from '../../../history/history.ts'
 import { DependencyGraph, subjectOf } from '../../../monitoring/causes/graph.ts'

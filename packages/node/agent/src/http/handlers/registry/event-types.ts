@@ -1,5 +1,6 @@
 /** The handlers for the types of events that roles have declared. */
-import { type DeclaredEventType, errorOf } from '@hivemind/api'
+import type { DeclaredEventType } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { declaredBy, type EventType } from '@hivemind/control'
 import { consumersOf, producersOf, versionsOf } from '../../../events/type-users.ts'

@@ -1,5 +1,6 @@
 /** The handlers for unique keys, such as an IP address, each of which has at most one holder in the cluster. */
-import { type KeyClaim as ApiKeyClaim, errorOf } from '@hivemind/api'
+import type { KeyClaim as ApiKeyClaim } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, parseSelector, selects } from '@hivemind/base'
 import { claimsOf, type KeyClaim } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'

@@ -1,5 +1,6 @@
 /** The handlers for resource kinds and their schemas. */
-import { type Kind as ApiKind, errorOf } from '@hivemind/api'
+import type { Kind as ApiKind } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import type { Kind } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'

@@ -1,5 +1,6 @@
 /** The handlers for resources, which hold the desired state of everything that the cluster manages by name. */
-import { type Resource as ApiResource, errorOf, problemOf, type ResourceOutcome } from '@hivemind/api'
+import type { Resource as ApiResource, ResourceOutcome } from '@hivemind/api'
+import { errorOf, problemOf } from '@hivemind/api/internal'
 import {
   canonical,
   type ErrorDetails,

@@ -1,5 +1,6 @@
 /** The handlers for secrets and their key. This agent only passes a value on to a voter, which encrypts it. */
-import { type Secret as ApiSecret, errorOf } from '@hivemind/api'
+import type { Secret as ApiSecret } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { presentSecretKey, type Secret } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'

@@ -1,5 +1,5 @@
 /** The handler that waits until nodes and roles have followed recent changes. */
-import { API_TIMES } from '@hivemind/api'
+import { API_TIMES } from '@hivemind/api/internal'
 import { TIMES } from '@hivemind/base'
 import { awaitElection } from '../../../status/election.ts'
 import { type HandlersOf, list } from '../../call/call.ts'

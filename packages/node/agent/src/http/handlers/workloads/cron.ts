@@ -1,6 +1,7 @@
 /** The handlers for cron jobs, which add a task on a schedule. */
 import { randomBytes } from 'node:crypto'
-import { type CronJob as ApiCronJob, errorOf } from '@hivemind/api'
+import type { CronJob as ApiCronJob } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { canonical, checkAccepted, HivemindError, wallMs } from '@hivemind/base'
 import { type CronJob, chooseTargets, lastFinished, resolveJobTask, runsIn, type Task } from '@hivemind/control'
 import { revealedByInput } from '../../../admission/revealed-secrets.ts'

@@ -1,5 +1,6 @@
 /** The handlers for processes. The log has the desired state of a process, and its node reports the actual state. */
-import { type Process as ApiProcess, errorOf, type ProcessWritten } from '@hivemind/api'
+import type { Process as ApiProcess, ProcessWritten } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import {
   checkAccepted,
   type ErrorDetails,

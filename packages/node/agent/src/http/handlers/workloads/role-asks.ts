@@ -1,5 +1,6 @@
 /** The handlers for asks, which are requests that a running role answers on this node or on another one. */
-import { errorOf, problemOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
+import type { RoleAnswer, RoleAnswerRow } from '@hivemind/api'
+import { errorOf, problemOf } from '@hivemind/api/internal'
 import { HivemindError, isNestedTooDeeply, type NodeId, parseJson } from '@hivemind/base'
 import { checkAsker, checkRemoteAsker, fenceOf } from '@hivemind/control'
 import { errors as kernelErrors } from '@hivemind/kernel'

@@ -1,5 +1,6 @@
 /** Gives the errors of tasks and updates to callers who may read them. The log has only their summaries. */
-import { errorOf, type LedgerRow, type Reply } from '@hivemind/api'
+import type { LedgerRow, Reply } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { roleMessage } from '@hivemind/api/requests'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { isUnreachable, type Role } from '@hivemind/control'

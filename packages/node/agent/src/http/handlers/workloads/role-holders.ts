@@ -1,5 +1,6 @@
 /** The handlers that act on one holder of a role: restart its process, or give the role to another node. */
-import { errorOf, type Written } from '@hivemind/api'
+import type { Written } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { checkVoterOnly, errorFromCode, fenceOf, grantsOf, type Role } from '@hivemind/control'
 import { obstacleToHolding } from '@hivemind/kernel'

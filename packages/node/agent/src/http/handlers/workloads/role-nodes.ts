@@ -1,5 +1,6 @@
 /** The handlers for what the nodes of a role report about it: its processes, messages, facts and commands. */
-import { errorOf, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
+import type { RoleCommands, RoleFacts, RoleHere, RoleNode } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { roleMessage } from '@hivemind/api/requests'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'

@@ -1,5 +1,6 @@
 /** The handlers for roles: list, enable, update and disable them. */
-import { type Role as ApiRole, errorOf } from '@hivemind/api'
+import type { Role as ApiRole } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, type NodeId, parseSelector, selects, type Warning } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {

@@ -1,6 +1,7 @@
 /** The handlers for tasks, which run an action of a role on the nodes that hold the role. */
 import { randomBytes } from 'node:crypto'
-import { type Task as ApiTask, errorOf, type TargetState } from '@hivemind/api'
+import type { Task as ApiTask, TargetState } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import {
   canonical,
   checkAccepted,

@@ -2,7 +2,7 @@
  * Merges a request to enable a role with the role's setup: its settings, account and nodes. Whatever the request does
  * not name stays as it is, or as it was when the role was disabled.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf } from '@hivemind/api/internal'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type DisabledRole, type Placement, type Role, type RoleSpec, rolesReplacedBy, runsOn } from '@hivemind/control'
