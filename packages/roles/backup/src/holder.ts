@@ -1,4 +1,6 @@
 /** The holder: keeps a worker for each subject, and limits how many of them run restic at once. */
+
+import { SerialQueue } from '@hivemind/system'
 import { withSeedOf } from './health/rotation.ts'
 import type { Step } from './steps.ts'
 import type { OpenStore } from './store.ts'
@@ -28,7 +30,7 @@ export class Holder {
   /** Why the holder cannot work at all; null if it can. */
   obstacle: string | null = null
   #stop = new AbortController()
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #turns = new SerialQueue()
 
   constructor(openStore: OpenStore, now: () => number) {
     this.openStore = openStore
@@ -38,7 +40,7 @@ export class Holder {
   /** Start the steps that are due, without waiting for their end. */
   async advance(context: BackupContext): Promise<void> {
     if (this.session?.context.signal.aborted === true) await this.interrupt() // The role was granted anew.
-    await this.#inTurn(async () => {
+    await this.#turns.run(async () => {
       if (context.signal.aborted) return
       try {
         if (this.session === undefined) this.session = await this.#begin(context)
@@ -57,7 +59,7 @@ export class Holder {
 
   /** End all work, and start none during `change`. The next `advance` reads the target again. */
   async interrupt(change?: () => Promise<void>): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#turns.run(async () => {
       this.#stop.abort()
       await Promise.all([...this.workers.values()].flatMap(one => [one.running?.ended, one.reader.running?.ended]))
       this.workers.clear()
@@ -65,12 +67,6 @@ export class Holder {
       this.obstacle = null
       await change?.()
     })
-  }
-
-  async #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => {}) // Its caller gets the error.
-    await done
   }
 
   async #begin(context: BackupContext): Promise<Session | null> {

@@ -9,7 +9,7 @@ import { randomInt } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { NAME_SERVERS, publishFacts } from '@hivemind/contracts'
 import { type Context, steadyNow } from '@hivemind/role'
-import { type Endpoint, LagGuard, replaceFile } from '@hivemind/system'
+import { type Endpoint, LagGuard, replaceFile, SerialQueue } from '@hivemind/system'
 import { nodeAddressTest, rangesOf } from './addresses.ts'
 import { ChallengeReports } from './challenges/reports.ts'
 import { type Config, plainName } from './config.ts'
@@ -50,7 +50,7 @@ export class NameServer {
   readonly #context: RoleContext
   readonly #reportsFile: ReportsFile
   readonly #lagGuard = new LagGuard<Endpoint>()
-  #serialsWrite: Promise<void> = Promise.resolve()
+  readonly #serialsWrites = new SerialQueue()
   #areSerialsQueued = false
   /** For how long the server has had a quorum without a break, as `renewReports` has seen it. */
   #quorumMs = 0
@@ -306,7 +306,7 @@ export class NameServer {
   #saveSerials(): void {
     if (this.#areSerialsQueued) return
     this.#areSerialsQueued = true
-    this.#serialsWrite = this.#serialsWrite.then(async () => {
+    void this.#serialsWrites.run(async () => {
       this.#areSerialsQueued = false
       await replaceFile(SERIALS, JSON.stringify(Object.fromEntries(this.#serials)), { durable: false }).catch(error =>
         this.#context.log('warn', 'the zone serials cannot be saved', { error: String(error) })
@@ -321,7 +321,7 @@ export class NameServer {
     this.#challengeReports.close()
     this.#updateClient?.close()
     this.#listener?.close()
-    await Promise.all([this.#reportsFile.close(), this.#serialsWrite])
+    await Promise.all([this.#reportsFile.close(), this.#serialsWrites.settled()])
   }
 }
 

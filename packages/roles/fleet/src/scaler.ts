@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { MachineState } from '@hivemind/contracts'
+import { SerialQueue } from '@hivemind/system'
 import { type Cause, deletionStateOf, enterState } from './machines/machine-records.ts'
 import type { PriceList } from './machines/price-list.ts'
 import { poolMarks, withMarks } from './marks.ts'
@@ -52,7 +53,7 @@ const EXISTING: ReadonlySet<MachineState> = new Set(['booting', 'joined', 'ready
 export class Scaler {
   readonly #options: ScalerOptions
   readonly #filter = new DecisionFilter()
-  #lastTurn: Promise<unknown> = Promise.resolve()
+  readonly #turns = new SerialQueue()
 
   constructor(options: ScalerOptions) {
     this.#options = options
@@ -191,9 +192,7 @@ export class Scaler {
    * machine.
    */
   async inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#lastTurn.then(work)
-    this.#lastTurn = result.catch(() => {})
-    return await result
+    return await this.#turns.run(work)
   }
 
   /** Write that a machine is wanted. @returns its name */

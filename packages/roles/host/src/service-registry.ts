@@ -3,7 +3,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Context, notFound, SERVICES } from '@hivemind/role'
-import { runProbe } from '@hivemind/system'
+import { runProbe, SerialQueue } from '@hivemind/system'
 import {
   FLAPPING,
   fullName,
@@ -35,8 +35,7 @@ class ServiceRegistry {
   /** By their full names. */
   readonly #services = new Map<string, RegisteredService>()
   readonly #context: RegistryContext
-  /** The last write of the file; each one waits for the one before. */
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writes = new SerialQueue()
   /**
    * Set while the first checks run. The agent keeps what the last process has published, and publishing "unknown"
    * instead would take healthy services out of DNS.
@@ -121,11 +120,9 @@ class ServiceRegistry {
   }
 
   #write(change: (all: readonly Service[]) => readonly Service[]): Promise<void> {
-    const written = this.#writing.then(async () => {
+    return this.#writes.run(async () => {
       await writeServices(change(await readServices()))
     })
-    this.#writing = written.catch(() => {}) // The caller gets the error, and the next write starts from the file.
-    return written
   }
 
   #start(service: Service): void {

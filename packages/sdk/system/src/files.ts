@@ -16,6 +16,7 @@ import {
 } from 'node:fs'
 import { access, constants, open, rename, rm } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { KeyedQueue } from './serial-queue.ts'
 
 export interface ReplaceOptions {
   /** The umask does not apply. By default only its owner can read the file. */
@@ -73,20 +74,12 @@ export function replaceIfSpace(path: string, content: Content, options: Pick<Rep
   }
 }
 
-/** The last call for each path that has not ended. */
-const replacing = new Map<string, Promise<void>>()
+const replacing = new KeyedQueue()
 
 /** Like `replaceFileSync`, without blocking the event loop. Calls for one path take effect in their order. */
 export async function replaceFile(path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
   const key = resolve(path)
-  const write = async (): Promise<void> => await replace(key, content, options)
-  const written = replacing.get(key)?.then(write, write) ?? write()
-  replacing.set(key, written)
-  try {
-    await written
-  } finally {
-    if (replacing.get(key) === written) replacing.delete(key)
-  }
+  await replacing.run(key, async () => await replace(key, content, options))
 }
 
 async function replace(

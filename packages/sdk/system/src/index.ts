@@ -25,7 +25,6 @@ export {
 } from './files.ts'
 export { AnonymousConnections } from './listeners/anonymous-connections.ts'
 export { LagGuard } from './listeners/lag-guard.ts'
-export { logTime, mergeByTime } from './log-order.ts'
 export {
   likelyCause,
   PROBE_OUTCOME,
@@ -64,6 +63,8 @@ export {
   runSync
 } from './programs.ts'
 export { mappingsOf, replacedFilesIn, replacedFilesOf } from './replaced-files.ts'
+export { KeyedQueue, SerialQueue } from './serial-queue.ts'
+export { logTime, mergeByTime } from './time/log-order.ts'
 export { formatMoment, parseMoment } from './time/moment.ts'
 export {
   addMonths,

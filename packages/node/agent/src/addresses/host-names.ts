@@ -5,6 +5,7 @@
 import { isIP } from 'node:net'
 import { hostAddress, readHostNetwork, withPort } from '@hivemind/api/host-address'
 import { splitAddress } from '@hivemind/net'
+import { SerialQueue } from '@hivemind/system'
 import { isLoopback, isWildcard, type Resolve, resolveHost } from './node-addresses.ts'
 
 export const REFRESH_MS = 30_000
@@ -43,7 +44,7 @@ export class HostNames {
   /** By the id of a member: its name with the port. */
   #names: ReadonlyMap<string, string> = new Map()
   #timer: NodeJS.Timeout | undefined
-  #lookups = Promise.resolve()
+  readonly #lookups = new SerialQueue()
 
   constructor(options: HostNamesOptions) {
     this.#options = options
@@ -74,7 +75,7 @@ export class HostNames {
 
   /** One lookup runs at a time, because a silent name server would block all threads that also write the log. */
   #enqueue(names: ReadonlyArray<readonly [string, string]>): void {
-    this.#lookups = this.#lookups.then(async () => {
+    void this.#lookups.run(async () => {
       for (const [id, name] of names) if (this.#names.get(id) === name) await this.#refresh(id, name)
       clearTimeout(this.#timer)
       if (this.#names.size > 0) this.#timer = setTimeout(() => this.#enqueue([...this.#names]), REFRESH_MS).unref()

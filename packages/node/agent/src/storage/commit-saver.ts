@@ -3,6 +3,7 @@
  * that crashed and restarted without a quorum would otherwise undo the last change, however old that is.
  */
 import type { Index } from '@hivemind/base'
+import { SerialQueue } from '@hivemind/system'
 import type { AppliedIndex } from './applied-index.ts'
 import { diskShortage } from './disk-full.ts'
 import { type Storage, writeCommitted } from './startup-recovery.ts'
@@ -16,7 +17,7 @@ export class CommitSaver {
   readonly #storage: Storage
   readonly #applied: AppliedIndex
   #timer: NodeJS.Timeout | undefined
-  #saving: Promise<void> = Promise.resolve()
+  readonly #saves = new SerialQueue()
 
   constructor(directory: string, storage: Storage, applied: AppliedIndex) {
     this.#directory = directory
@@ -33,20 +34,20 @@ export class CommitSaver {
   async saveThrough(index: Index): Promise<void> {
     await this.#applied.waitFor(index, WRITTEN_MS)
     if (this.#timer !== undefined) this.#save()
-    await this.#saving
+    await this.#saves.settled()
   }
 
   /** Begin no more writes. Resolves when the last one has ended. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer)
     this.#timer = undefined
-    await this.#saving
+    await this.#saves.settled()
   }
 
   /** The index is only a hint, and the monitor reports a disk that does not accept it. */
   #save(): void {
-    this.#saving = this.#saving
-      .then(async () => {
+    this.#saves
+      .run(async () => {
         // A write to a full disk would force the database to reopen, which needs space too.
         if ((await diskShortage(this.#directory)) === null) await writeCommitted(this.#storage, this.#applied.value)
       })

@@ -1,6 +1,7 @@
 /** Runs orders one at a time, and prunes only between them, so that nothing is removed while an order relies on it. */
 import { claimantOfAsk, isTokenActor } from '@hivemind/contracts'
 import type { Context, RoleState } from '@hivemind/role'
+import { KeyedQueue } from '@hivemind/system'
 import { Pruner } from '../pruning/pruner.ts'
 import type { OrderContext } from './order.ts'
 import { nextExpiry, removeExpired } from './previews.ts'
@@ -11,8 +12,7 @@ const WRITES = 'writes'
 export class OrderQueue {
   readonly #now: () => number
   readonly #pruner: Pruner
-  /** The end of each queue that has work. */
-  readonly #last = new Map<string, Promise<unknown>>()
+  readonly #queues = new KeyedQueue()
 
   constructor(now: () => number, monotonicMs = now) {
     this.#now = now
@@ -30,31 +30,22 @@ export class OrderQueue {
       await context.refresh() // An image may have been added on another node a moment ago.
       return await order(this.#now())
     }
-    const queued = async (): Promise<Answer> => await (context.dryRun ? work() : this.#inTurn(WRITES, work))
+    const queued = async (): Promise<Answer> => await (context.dryRun ? work() : this.#queues.run(WRITES, work))
     const { actor } = claimantOfAsk(context.caller)
     if (!isTokenActor(actor)) return await queued()
-    return await this.#inTurn(`${context.dryRun ? 'plans' : 'orders'} of ${actor}`, queued)
+    return await this.#queues.run(`${context.dryRun ? 'plans' : 'orders'} of ${actor}`, queued)
   }
 
   async prune(context: Context<unknown, RoleState>): Promise<void> {
-    await this.#inTurn(WRITES, async () => await this.#pruner.run(context))
+    await this.#queues.run(WRITES, async () => await this.#pruner.run(context))
   }
 
   async expire(context: Context<unknown, RoleState>): Promise<void> {
-    await this.#inTurn(WRITES, async () => await removeExpired(context, this.#now()))
+    await this.#queues.run(WRITES, async () => await removeExpired(context, this.#now()))
   }
 
   /** Until when there is nothing to prune and no preview to remove. */
   idleUntil(view: RoleState): number {
     return this.#pruner.isWaiting ? 0 : nextExpiry(view)
-  }
-
-  async #inTurn<Answer>(queue: string, work: () => Promise<Answer>): Promise<Answer> {
-    const result = Promise.resolve(this.#last.get(queue)).then(work)
-    const last = result.catch(() => {})
-    this.#last.set(queue, last)
-    return await result.finally(() => {
-      if (this.#last.get(queue) === last) this.#last.delete(queue)
-    })
   }
 }

@@ -1,6 +1,7 @@
 /** What terminals and programs of roles have in common: their first value, their size, and their exit code. */
 import type { RoleAnswerRow, RoleReply } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
+import { SerialQueue } from '@hivemind/system'
 import type { CommandIo } from '../context.ts'
 import { errorOf } from '../errors.ts'
 import { errorFromProblem } from '../output/reply.ts'
@@ -35,10 +36,10 @@ export const sizeOf = ({
 /** Send each new size, one after the other. @returns a function that ends this */
 export function followSize(io: CommandIo, send: (input: object) => Promise<unknown>): () => void {
   const stdout = io.stdout as Partial<Pick<NodeJS.EventEmitter, 'on' | 'off'>>
-  let sent: Promise<unknown> = Promise.resolve()
+  const sizes = new SerialQueue()
   // If the connection is lost, the stream says so.
   const resize = (): void => {
-    sent = sent.then(async () => await send({ size: sizeOf(io) })).catch(() => {})
+    sizes.run(async () => await send({ size: sizeOf(io) })).catch(() => {})
   }
   stdout.on?.('resize', resize)
   return () => {

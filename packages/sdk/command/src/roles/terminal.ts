@@ -8,6 +8,7 @@ import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { RoleAnswerRow, RoleCommands } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
+import { SerialQueue } from '@hivemind/system'
 import type { CommandIo, Context } from '../context.ts'
 import { TerminalModes } from '../terminal/modes.ts'
 import { sendCommand } from './requests.ts'
@@ -99,7 +100,7 @@ class TypedInput {
   readonly #request: (text: string) => Promise<unknown>
   readonly #decoder = new StringDecoder('utf8')
   #bytes = Buffer.alloc(0)
-  #sent = Promise.resolve()
+  readonly #sends = new SerialQueue()
   /** Why the rest cannot be sent. */
   error: unknown = null
 
@@ -114,12 +115,11 @@ class TypedInput {
   /** Never rejects. Resolves when everything is sent, or `error` is set. */
   async send(bytes: Buffer): Promise<void> {
     this.#bytes = Buffer.concat([this.#bytes, bytes])
-    this.#sent = this.#sent
-      .then(async () => await this.#sendAll())
-      .catch((error: unknown) => {
+    await this.#sends.run(async () => {
+      await this.#sendAll().catch((error: unknown) => {
         this.error ??= error
       })
-    await this.#sent
+    })
   }
 
   async #sendAll(): Promise<void> {

@@ -2,6 +2,7 @@
 import { fenceOf } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import type { FeedVersion, HeldRoleProgress, NodeProgress } from '@hivemind/role/protocol'
+import { SerialQueue } from '@hivemind/system'
 import { SERVICES_TOPIC as TOPIC } from '../../facts/topics.ts'
 
 /** What the roles have got is read before they are asked, and what they have published afterwards. */
@@ -28,14 +29,13 @@ const versionOf = ({ boot, seq }: { readonly boot: number; readonly seq: number 
  * question that was asked before its call, because that answer may be older than its change.
  */
 export function sharedQuestion<Answer>(ask: () => Promise<Answer>): () => Promise<Answer> {
-  let last: Promise<unknown> = Promise.resolve()
+  const questions = new SerialQueue()
   let next: Promise<Answer> | null = null
   return () => {
-    next ??= last.then(() => {
+    next ??= questions.run(() => {
       next = null
       return ask()
     })
-    last = next.catch(() => {})
     return next
   }
 }

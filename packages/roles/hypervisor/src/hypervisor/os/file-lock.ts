@@ -1,19 +1,14 @@
 /** Locks that give one task of this process at a time the use of a file. Other processes do not see them. */
+import { KeyedQueue } from '@hivemind/system'
 
-const queues = new Map<string, Promise<unknown>>()
+const queues = new KeyedQueue()
 
 /**
  * Run the work once all earlier work on the file has ended. Two concurrent mounts of a volume could create two loop
  * devices for it, which would corrupt it. The lock is not reentrant.
  */
 export async function withFileLock<Result>(file: string, work: () => Promise<Result>): Promise<Result> {
-  const task = (queues.get(file) ?? Promise.resolve()).then(work, work)
-  queues.set(file, task)
-  try {
-    return await task
-  } finally {
-    if (queues.get(file) === task) queues.delete(file)
-  }
+  return await queues.run(file, work)
 }
 
 /** Take several locks. All callers must give the files in the same order, or two of them could deadlock. */

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'nod
 import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathLossName } from '@hivemind/contracts'
-import { renameDurably, replaceFileSync, run, syncDirectory } from '@hivemind/system'
+import { renameDurably, replaceFileSync, run, SerialQueue, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
 import { earliestNow, latestNow } from '../../clock.ts'
 import { exactBytes, MIB, removeTree } from '../../os/files.ts'
@@ -68,7 +68,7 @@ export function checkFloor(
 export class KeptFiles implements FileKeeper {
   readonly #directory: () => string
   readonly #keepMs: () => number
-  #lastCopy = Promise.resolve()
+  readonly #copies = new SerialQueue()
 
   constructor(directory: () => string, keepMs: () => number) {
     this.#directory = directory
@@ -77,9 +77,7 @@ export class KeptFiles implements FileKeeper {
 
   /** Copies take turns, because each counts on the space that it has found free. */
   async add(...request: Parameters<FileKeeper['add']>): Promise<void> {
-    const copy = this.#lastCopy.then(async () => await this.#copy(...request))
-    this.#lastCopy = copy.catch(() => {})
-    await copy
+    await this.#copies.run(async () => await this.#copy(...request))
   }
 
   async #copy(...[replica, written, signal]: Parameters<FileKeeper['add']>): Promise<void> {
