@@ -173,9 +173,7 @@ export const fromAgent = z.discriminatedUnion('type', [
         /** Settings of the roles that work on this node now, by name. */
         present: z.record(id, config),
         /** Settings of the roles that the cluster has. */
-        enabled: z.record(id, config).optional(),
-        /** Whether a member of an earlier release may know fewer settings. */
-        isMixed: z.boolean().optional()
+        enabled: z.record(id, config).optional()
       })
       .optional(),
     /** Settings to use instead when this node cannot use the new ones, and when to check these again. */

@@ -52,14 +52,9 @@ function storedSettings(role: Role, proposed: Begin['proposed']): Pick<ConfigChe
  */
 function initialSettings(role: Role, config: Settings, proposed: Begin['proposed']): Settings {
   if (proposed?.enabled === undefined || role.initialConfig === undefined) return {}
-  const {
-    enabled: { [role.manifest.name]: before },
-    isMixed
-  } = proposed
+  const before = proposed.enabled[role.manifest.name]
   return Object.fromEntries(
-    Object.entries(role.initialConfig(config)).filter(([name]) =>
-      before === undefined ? isMixed !== true : name in before
-    )
+    Object.entries(role.initialConfig(config)).filter(([name]) => before === undefined || name in before)
   )
 }
 

@@ -75,15 +75,14 @@ t.test('initialConfig adds settings only when the role is first enabled', async 
     config: z.object({ port: z.int().default(53), clients: z.string().optional() }),
     initialConfig: () => ({ clients: 'local' })
   })
-  const begin = async (config: object, names: Record<string, unknown> | undefined, isMixed = false) => {
+  const begin = async (config: object, names: Record<string, unknown> | undefined) => {
     const enabled = names === undefined ? {} : { names }
-    const proposed = { runsHere: false, present: {}, enabled, isMixed }
+    const proposed = { runsHere: false, present: {}, enabled }
     const chosen = await chooseSettings(server, { self, config: { ...config }, proposed })
     return 'config' in chosen ? chosen.config['clients'] : null
   }
   t.equal(await begin({}, undefined), 'local')
   t.equal(await begin({ clients: 'all' }, undefined), 'all')
-  t.equal(await begin({}, undefined, true), undefined, 'an older member does not know the setting')
   t.equal(await begin({}, { port: 53 }), undefined, 'it worked without')
   t.equal(await begin({}, { port: 53, clients: 'local' }), 'local')
 })
