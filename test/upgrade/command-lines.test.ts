@@ -25,7 +25,9 @@ type Input = Readonly<Record<string, unknown>>
 
 const VERSION = '0.1.8'
 /** How many lines of its manual and of its examples do something; the others only name a command. */
-const LINES = { core: 816, roles: 280 }
+const LINES = { core: 816, roles: 279 }
+/** Commands that its manual does not show, and that are gone. */
+const REMOVED: Words = ['fleet simulate']
 /** At least so many lines give the settings of a role. */
 const SETTINGS_MIN = 2
 
@@ -234,7 +236,8 @@ function spellings(name: string, { kind, short, choices, value }: OptionRow, tex
 
 const { root } = oldRelease(RELEASES[VERSION]) ?? {}
 t.test(`release ${VERSION}`, { skip: root === undefined && 'the history does not contain the commit' }, async t => {
-  old = await loadCommandLine(root ?? '')
+  const loaded = await loadCommandLine(root ?? '')
+  old = { ...loaded, ofRoles: loaded.ofRoles.filter(({ name }) => !REMOVED.includes(name)) }
 
   t.test('the lines of the manual and the examples of commands mean the same', async t => {
     const counts = { core: 0, roles: 0 }

@@ -109,7 +109,6 @@ const USUAL_VERBS = 'list show add create'
 
 /** Commands of earlier releases, each with the command that does its job. They work, but no list shows them. */
 export const SUPERSEDED: Readonly<Record<string, string>> = {
-  'fleet simulate': 'scale simulate',
   'scale status': 'pool list'
 }
 

@@ -120,7 +120,7 @@ t.test('a noun lists its commands in the order of use, whether the client or a r
 })
 
 t.test('a superseded command is not listed, and its help names its successor', async t => {
-  t.notMatch((await ran(['fleet'])).out, /^ {2}(pool|simulate) /m)
+  t.notMatch((await ran(['scale'])).out, /^ {2}status /m)
   t.match((await ran(['scale', 'status', '--help'])).out, 'hivemind pool list')
 })
 

@@ -10,23 +10,14 @@ import { changeText } from '../policy/change.ts'
 import { roomOf } from '../policy/growth.ts'
 import { isLost, machineLimitOf } from '../policy/load-policy.ts'
 import { isCounted } from '../pool.ts'
-import { simulate } from '../simulation/simulator.ts'
 import type { FleetView } from '../view.ts'
 import { forcedLosses } from './losses.ts'
-import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
+import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
 
 const listInput = z.strictObject({ pool: z.string().optional().describe('Show only machines in this pool.') })
 const deleteInput = z.strictObject({
   machine: z.string().describe('Name of the machine.'),
   force: z.boolean().default(false).describe('Delete the machine now, closing its connections.')
-})
-const simulateInput = z.strictObject({
-  pool: poolName,
-  connections: z
-    .array(z.string().regex(/^\d{1,9}$/))
-    .min(1)
-    .max(100)
-    .describe('Sequence of connection counts to simulate.')
 })
 
 export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
@@ -35,11 +26,6 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
   orphans: defineAsk(z.strictObject({}), async (_input, context) => await listOrphans(holder, context), {
     reads: true
   }),
-  simulate: defineAsk(
-    simulateInput,
-    ({ pool, connections }, { view }) => simulate(simulatedPool(view, pool), connections.map(Number)),
-    { fromLog: true }
-  ),
   create: defineAsk(
     z.strictObject({ pool: poolName }),
     async ({ pool }, context) => {
@@ -86,13 +72,6 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
     details: 'They cost money and may have users. The fleet role does not manage them; delete them at the provider.',
     examples: ['hivemind fleet orphans'],
     columns: ['provider', 'id', 'machine']
-  },
-  simulate: {
-    about: 'Simulate how a pool would scale with the number of connections. Nothing is changed.',
-    details: 'New connections go to the machine with the most free capacity. The simulation starts with no machines.',
-    examples: ['hivemind fleet simulate web 10,60,200,20'],
-    arguments: ['pool', 'connections'],
-    columns: ['connections', 'machines', 'free', 'reason']
   }
 }
 

@@ -83,7 +83,6 @@ export const COMMAND_RIGHTS = new Map<string, CommandRight>([
   ['fleet delete', {"needs":"operator"}],
   ['fleet list', {"needs":"viewer"}],
   ['fleet orphans', {"needs":"viewer"}],
-  ['fleet simulate', {"needs":"viewer"}],
   ['image import', {"needs":"admin","ownNode":false,"stricter":{"needs":"root","options":["--file","--initrd"]}}],
   ['image list', {"needs":"viewer","scoped":{}}],
   ['image pull', {"needs":"operator","ownNode":false,"scoped":{}}],
