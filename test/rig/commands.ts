@@ -1,6 +1,7 @@
 /** Runs `hivemind` and `hivemind-lite` as processes. Commands for the agent of a node are typed through `Node`. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { noteCommand } from './until.ts'
 
 export const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const LITE = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind-lite.js', import.meta.url))
@@ -40,7 +41,7 @@ function environment(more: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
 }
 
 /** Run a command to its end. */
-export function run(words: readonly string[], binary = HIVEMIND, given: RunOptions = {}): Promise<CommandResult> {
+export async function run(words: readonly string[], binary = HIVEMIND, given: RunOptions = {}): Promise<CommandResult> {
   const [command = '', ...rest] = [...(given.prefix ?? []), process.execPath, binary, ...words]
   const child = spawn(command, rest, { stdio: ['pipe', 'pipe', 'pipe'], env: environment(given.env) })
   child.stdin.on('error', () => {}) // A command that reads no input may end before all of it is written.
@@ -53,7 +54,9 @@ export function run(words: readonly string[], binary = HIVEMIND, given: RunOptio
   child.stderr.on('data', chunk => {
     stderr += String(chunk)
   })
-  return new Promise(resolve => child.on('close', code => resolve({ code, stdout, stderr })))
+  const code = await new Promise<number | null>(resolve => child.on('close', resolve))
+  noteCommand(`${words.join(' ')}\nexit ${code}\n${stderr}${stdout}`)
+  return { code, stdout, stderr }
 }
 
 export const lite = (words: readonly string[], given?: RunOptions): Promise<CommandResult> => run(words, LITE, given)
