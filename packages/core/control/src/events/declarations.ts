@@ -70,7 +70,7 @@ function checkDeclaration(control: EventTypeTables, role: string, spec: EventTyp
   return errorOf('HIVE_EVENT_TYPE_NARROWED', `the new schema of ${type} does not accept all earlier events: ${flaw}`)
 }
 
-/** Sessions store the code of a refusal, so every refusal has the code that members of 0.1.7 give it. */
+/** Sessions store the code of a refusal, so every refusal has the code that release 0.1.7 gave it. */
 function checkTakeover(
   control: EventTypeTables,
   role: string,

@@ -41,7 +41,7 @@ export const highWaterMark = (
   series: string
 ): HighWaterMark | undefined => control.marks.get(keyOf(control, role, holder, series))
 
-/** A leader of 0.1.6 stores unknown fields, so a number counts only for a role that could not be enabled then. */
+/** Release 0.1.6 stored unknown fields, so a number counts only for a role that could not be enabled then. */
 function mayNumber({ roles }: Tables, name: string): boolean {
   const role = roles.get(name)
   return (role?.sdk ?? role?.update?.to.sdk) !== undefined

@@ -6,7 +6,7 @@
  * before it, so no event reaches both. A consumer that returns after a successor waits for an admin.
  *
  * Pure. These are the rules of 0.1.8. They apply to its logs, and until the upgrade to 0.1.9 is finished, from which on
- * successions.ts decides. Members of 0.1.7 record nothing.
+ * successions.ts decides. Release 0.1.7 recorded nothing.
  */
 import type { Index } from '@hivemind/base'
 import type { ConsumerSpec } from '../entries/consumers.ts'

@@ -17,7 +17,7 @@ import { type Identity, privateKeyOf } from '../identity.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
 
-/** The protocol of gossipsub 1.2. Earlier agents do not know it, and are left out. */
+/** The protocol of gossipsub 1.2. */
 export const GOSSIPSUB = '/meshsub/1.2.0'
 const TOPIC = 'hivemind'
 

@@ -171,7 +171,7 @@ export function disposableDisks({ restore: { selection } }: ChangeWith<'restore'
   return announceDeletion(warningOf('confirmed-effect', listed(`the disks kept by earlier refreshes, ${when}`, disks)))
 }
 
-/** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */
+/** The size of the present volume stands in for that of its kept disks. */
 export function keptParts({ app, restore, snapshot, now }: ChangeWith<'restore'>): Consequence[] {
   const discards = new Set(restore.selection.volumes.flatMap(({ draft }) => draft.discards?.ids ?? []))
   const volumes = restore.volumes.sourcesOf(restore.replaced, now).map(({ name, kept }) => {

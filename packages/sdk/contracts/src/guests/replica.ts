@@ -80,7 +80,7 @@ export const replicaFields = z.object({
   keepsLimit: z.literal(true).optional(),
   /** Without a limit: the memory that the other replicas of its service used before it got its node. */
   expectedMiB: z.int().min(0).optional(),
-  /** What release 0.1.6 has in place of `expectedMiB`. */
+  /** Stored in place of `expectedMiB` by release 0.1.6, and under its manifests. */
   inheritedMiB: z.int().min(0).optional(),
   /** It belongs to a `stop-first` update, and so can have the memory of the replicas that it replaces. */
   stopsFirst: z.literal(true).optional(),

@@ -35,7 +35,7 @@ const replacesField = z.object({
   name: z.string().max(128),
   /** The fields that it gets only with that name, such as addresses, which two guests cannot share. */
   fields: fields.optional(),
-  /** Only for the refresh of a copy. Release 0.1.5 drops this. */
+  /** Only for the refresh of a copy. */
   discards: discardsField.optional(),
   head: z
     .object({
@@ -68,7 +68,7 @@ export const replacedField = z.object({
   disposable: z.array(z.string()).optional(),
   /** Those of them that were admin-only when they were replaced. Only the refresh of an admin deletes them. */
   adminOnly: z.array(z.string()).optional(),
-  /** Those that this refresh deletes. That is due once its services work. Release 0.1.5 drops these three fields. */
+  /** Those that this refresh deletes. That is due once its services work. */
   discards: discardsField.extend({ isDue: z.boolean() }).optional(),
   /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
   last: z
@@ -76,7 +76,7 @@ export const replacedField = z.object({
       id: z.string(),
       node: z.string(),
       fields,
-      /** Whether it was admin-only when it was replaced. Release 0.1.5 neither writes nor reads this. */
+      /** Whether it was admin-only when it was replaced. Absent up to release 0.1.5. */
       isAdminOnly: z.boolean().optional()
     })
     .optional()
