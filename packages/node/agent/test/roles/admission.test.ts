@@ -20,8 +20,7 @@ const cluster = (said: readonly Said[], performs: readonly string[] = [ADMISSION
   reach: async () => ({
     async *askNode(node) {
       const state = said[Number(node)]
-      if (state === 'HIVE_ROLE_ELSEWHERE' || state === 'HIVE_ROLE_ASK')
-        throw new HivemindError(roleErrorOf(state, 'not here'))
+      if (state === 'HIVE_ROLE_ELSEWHERE') throw new HivemindError(roleErrorOf(state, 'not here'))
       yield { node, part: { answer: { state, reason: 'why' } } as never }
     }
   })
@@ -34,7 +33,6 @@ for (const [what, said, state] of [
   ['one is silent', ['admitted', 'HIVE_ROLE_ELSEWHERE'], 'waiting'],
   ['one answers nonsense', ['nonsense'], 'waiting'],
   ['one is silent, and another knows of no test', ['HIVE_ROLE_ELSEWHERE', 'untested'], 'admitted'],
-  ['one runs an earlier release', ['HIVE_ROLE_ASK'], 'admitted'],
   ['no node runs the balancer', [], 'admitted']
 ] as const) {
   t.test(`an instance is ${state} when ${what}`, async t => {
