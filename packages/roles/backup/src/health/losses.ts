@@ -1,8 +1,8 @@
 /** What a change takes away from the backups. Pure. */
 import type { Loss, ProposedChange } from '@hivemind/role'
-import type { Config } from './config.ts'
-import { expiredBackups, RETENTION_SETTINGS } from './retention.ts'
-import type { BackupView } from './view.ts'
+import type { Config } from '../config.ts'
+import { expiredBackups, RETENTION_SETTINGS } from '../retention.ts'
+import type { BackupView } from '../view.ts'
 
 const remedy = 'Keep the present values of the settings that begin with "keep".'
 
