@@ -131,11 +131,11 @@ t.test('workers share one rate limit', skip, async t => {
   const clients = await Promise.all(Array.from({ length: 16 }, () => UdpClient.to(port)))
   const startedAt = Date.now()
   for (let round = 0; round < 25; round++) await Promise.all(clients.map(client => client.query(web, 1)))
-  const seconds = Math.floor((Date.now() - startedAt) / 1_000) + 2
   const asked = 16 * 25
   let counters = (await zones(cluster)).counters
   for (; counters.queries < asked; counters = (await zones(cluster)).counters)
     await clients[0]?.query(encodeQuery('nothing.example A'), 5) // Other packets may still be in flight, or lost.
+  const seconds = Math.floor((Date.now() - startedAt) / 1_000) + 2
   const whole = (counters.rcodes['NOERROR'] ?? 0) - counters.cut - counters.dropped
   t.ok(whole <= 20 * seconds, `${whole} were answered in full in ${seconds} s at most`)
   t.ok(counters.cut > 0 && counters.dropped > 0)
