@@ -121,6 +121,7 @@ t.test('an upgrade beyond 0.1.8 starts only from a finished upgrade of all nodes
   await t.rejects(upgrade([], listing({}, 'upgrade-unfinished'), '0.1.9'), /0.1.8 is not finished/)
   const missed = MEMBERS.map(one => ({ ...one, version: one.name === 'e' ? '0.1.7' : '0.1.9' }))
   await t.rejects(upgrade([], { a: { ...a, lists: missed }, e }, '0.1.9'), /e \(0.1.7\) .*install 0.1.9 there by hand/)
+  await t.rejects(upgrade([], { a: { ...a, lists: missed }, e }, '0.1.9'), /otherwise .* 0.1.8 first.* stop all/)
   await t.resolves(upgrade([], listing({}), '0.1.9'))
   await t.resolves(upgrade([], listing({ version: '0.1.9' }, 'upgrade-unfinished'), '0.1.9'))
 })

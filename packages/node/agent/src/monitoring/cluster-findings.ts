@@ -160,10 +160,15 @@ export function linkFindings(control: Control, links: readonly BrokenLink[]): re
 
 /** The recorded version of an absent node says nothing, because it may have been upgraded meanwhile. */
 export const releaseFindings = (control: Control): readonly Finding[] =>
-  [...control.members.values()]
-    .filter(({ version }) => isOlder(version, OLDEST_NEIGHBOUR))
-    .filter(({ id }) => !isUnreachable(control, id) && !isShutOut(control, id))
-    .map(({ name, version }) => finding('node-too-old', `node/${name}`, { node: name, version }))
+  [...control.members.values()].flatMap(({ id, name: node, version }) => {
+    if (isUnreachable(control, id) || isShutOut(control, id)) return []
+    if (isOlder(version, OLDEST_NEIGHBOUR)) return finding('node-too-old', `node/${node}`, { node, version })
+    // Every member ran a release when the log began to need it, so this node went back.
+    const needed = [...control.releases.keys()].findLast(since => isOlder(version, since))
+    return needed === undefined
+      ? []
+      : finding('node-too-old', `node/${node}`, { node, version, needed }, { afterMs: 0 })
+  })
 
 export const spaceFindings = (voters: readonly string[]): readonly Finding[] =>
   voters.length === 0 ? [] : [finding('events-refused', 'cluster', { voters })]

@@ -205,13 +205,20 @@ export const CLUSTER_TYPES = {
     severity: 'critical',
     // After all nodes were upgraded at once, the log has their old versions until each has reported or failed.
     afterMs: 60_000,
-    meaning: `A node runs a release before ${OLDEST_NEIGHBOUR}, which cannot work beside this one.`,
+    meaning: `A node runs a release before ${OLDEST_NEIGHBOUR}, or one that cannot read all of the log.`,
     advice: 'Upgrade the node, or remove it.',
-    cause: ({ node, version }: { node: string; version: string }) =>
-      `${node} runs ${version}, but only ${OLDEST_NEIGHBOUR} or later works beside this release`,
-    remedy: ({ node }) => [
-      step(`Install the cluster's release on ${node} (`, hivemind`upgrade status`, ' shows it),'),
-      step('or remove the node: ', hivemind`node remove ${node}`)
+    cause: ({ node, version, needed }: { node: string; version: string; needed?: string }) =>
+      needed === undefined
+        ? `${node} runs ${version}, but only ${OLDEST_NEIGHBOUR} or later works beside this release`
+        : `${node} runs ${version}, but the log needs ${needed} or later`,
+    remedy: ({ node, needed }) => [
+      step(
+        needed === undefined
+          ? `In a cluster without pools, stop all nodes and install this release on each. Or upgrade ${node} to ` +
+              `${OLDEST_NEIGHBOUR} first, and then to this release.`
+          : `Install ${needed} or later on ${node}.`
+      ),
+      step('If you no longer need the node, remove it: ', hivemind`node remove ${node}`)
     ]
   }),
 
