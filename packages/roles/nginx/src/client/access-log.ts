@@ -114,7 +114,8 @@ const ESCAPED: Readonly<Record<string, string>> = { b: '\b', n: '\n', r: '\r', t
 /** @returns the entry, or the reason why the line cannot be read */
 export function parseEntry(line: string): LogEntry | string {
   const text = line.replace(/^[\0 \t]+/, '')
-  return text.startsWith('{') ? parseRecorded(text) : parseLogged(text)
+  const entry = text.startsWith('{') ? parseRecorded(text) : parseLogged(text)
+  return typeof entry === 'string' && text.includes('\0') ? 'the text is not UTF-8; save it as UTF-8' : entry
 }
 
 function parseRecorded(line: string): LogEntry | string {

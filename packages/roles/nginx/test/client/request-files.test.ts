@@ -107,6 +107,11 @@ t.test('line ends, encodings and gzip make no difference, however the bytes come
     }
 })
 
+t.test('a line in UTF-16 without a byte order mark names its cause', async t => {
+  for (const text of [line(0, '/a'), '{"at":0}'])
+    t.match(parseEntry(Buffer.from(text, 'utf16le').toString('latin1')), /save it as UTF-8/)
+})
+
 t.test('requests are sorted, and spread over their second; one that is far too late is left out', async t => {
   const files = filesOf([line(1, '/c'), line(0, '/a'), line(0, '/b'), line(70, '/d'), line(0, '/late')].join('\n'))
   t.equal(await timeline(files.read('-')), '0 /a, 500 /b, 1000 /c, 70000 /d')
