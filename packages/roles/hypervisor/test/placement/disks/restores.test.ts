@@ -148,6 +148,14 @@ t.test('an imported volume has the host names of its archive', async t => {
   t.strictSame(cluster.vm('volume.shop_data').hostNames, hostNames)
 })
 
+t.test('an import that would write a password to the log is refused', async t => {
+  const cluster = await running(t)
+  const definition = { userData: '#cloud-config\npassword: hunter2-hunter2\n' }
+  const archive = { node: 'c', id: randomUUID(), guest: { name: 'w', tags: {}, definition, volumes: [] } }
+  await t.rejects(follow(cluster, 'vm-import', archive), /looks like a secret, in the userData of w/)
+  t.notOk(cluster.rows.some(({ name }) => name === 'w'))
+})
+
 t.test('an import on an unknown node says that there is no such hypervisor', async t => {
   const cluster = await running(t)
   const archive = { node: 'zz', id: randomUUID(), guest: { name: 'w', tags: {}, definition: {}, volumes: [] } }

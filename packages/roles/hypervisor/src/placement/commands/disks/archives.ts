@@ -38,6 +38,7 @@ import { importedTags } from '../../checks/admin-only.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { expectVm, guestName, rowNamed } from '../../cluster/lookup.ts'
 import { awaitGuests } from '../../guests/order-execution.ts'
+import { secretLosses } from '../../losses/secrets.ts'
 import { type Messages, newSetId, orderReplacements } from '../../replacements/order.ts'
 import { ClusterCapacity } from '../../scheduler/rank.ts'
 import type { PlacementAskContext, PlacementView } from '../../view.ts'
@@ -198,6 +199,9 @@ async function* importGuest(given: Input, context: PlacementAskContext): Message
   const rows = [...volumeRows(vm, given), guestRow(vm, given)]
   const added = image.isNew && given.image !== undefined ? [{ ...given.image, id: '', name: image.name }] : []
   expectImportable(vm, rows, given.node, { ...view, images: [...view.images, ...added] })
+  context.requireAccepted(
+    secretLosses(vm.name, definedFields(vm), rowNamed(given.guest.name, context.view)?.definition)
+  )
   for (const { id: _, name, ...definition } of added) await resources.create(IMAGE_KIND, name, { definition })
   if (given.replace) {
     const unused = vm.volumes?.filter(({ name }) => !given.guest.volumes.some(one => one.name === name))
