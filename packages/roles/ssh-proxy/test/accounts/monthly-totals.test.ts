@@ -260,6 +260,16 @@ t.test('the removal of a proxy says first that counts are lost, also if it was n
   t.match(await site.notes(), [LOST], 'but not a period that began before it')
 })
 
+t.test('a dead proxy that leaves before the log says that it is down loses its counts too', async t => {
+  const site = new Site(t)
+  await site.on('01-10', { a: 100 })
+  const b = { id: 'Nb', name: 'b', addresses: [], reachable: true, publishes: [USAGE] }
+  const others = site.holder.members
+  for (const rows of [[b], [{ ...b, publishes: [], isLeaving: true }], []])
+    await site.holder.apply({ members: [...others, ...rows] }).settled()
+  t.match(await site.notes(), [LOST])
+})
+
 t.test('the loss of the only proxy is recorded, although nothing was ever reported', async t => {
   const site = new Site(t)
   site.away.add('b')

@@ -100,8 +100,11 @@ export class UsageTable implements RecentUsage {
     for (const { topic, origin } of feeds.drop) if (topic === USAGE) this.#published.delete(origin)
     for (const row of feeds.put) if (row.topic === USAGE) this.#published.set(row.origin, row)
     this.#applyResources(resources)
-    // A node that only loses the role, and can be reached, still has its counts on its disk.
-    const disabled = members.put.filter(row => !isCounter(row) && this.#members.get(row.id)?.reachable === false)
+    // A node that only loses the role, and can be reached, still has its counts on its disk. One that leaves may be dead
+    // although the log does not say so yet.
+    const disabled = members.put.filter(
+      row => !isCounter(row) && (row.isLeaving === true || this.#members.get(row.id)?.reachable === false)
+    )
     for (const id of [...members.drop, ...disabled.map(({ id }) => id)])
       if (this.mayOweCounts(id)) this.history.noteLoss(this.nameOf(id), steadyNow())
     for (const id of members.drop) {
@@ -119,7 +122,7 @@ export class UsageTable implements RecentUsage {
   checkRoster(now: number): void {
     for (const { proxy, name } of this.roster.entries()) {
       const member = this.#members.get(proxy)
-      const isAway = member === undefined || (!isCounter(member) && !member.reachable)
+      const isAway = member === undefined || (!isCounter(member) && (member.isLeaving === true || !member.reachable))
       if (isAway && this.mayOweCounts(proxy)) this.history.noteLoss(name, now)
     }
   }
