@@ -25,9 +25,9 @@ type Input = Readonly<Record<string, unknown>>
 
 const VERSION = '0.1.8'
 /** How many lines of its manual and of its examples do something; the others only name a command. */
-const LINES = { core: 816, roles: 279 }
+const LINES = { core: 816, roles: 278 }
 /** Commands that its manual does not show, and that are gone. */
-const REMOVED: Words = ['fleet simulate']
+const REMOVED: Words = ['fleet pool', 'fleet simulate']
 /** At least so many lines give the settings of a role. */
 const SETTINGS_MIN = 2
 
