@@ -21,3 +21,10 @@ t.test('the process kills itself while disk I/O hangs, for which process.exit wo
   execFileSync('mkfifo', [pipe]) // Opening it hangs until somebody writes.
   t.match(run(`open('${pipe}', 'r', () => {}); await endProcess(1)`), { status: null, signal: 'SIGKILL' })
 })
+
+t.test('slow I/O does not turn a clean stop into a failure', async t => {
+  const pipe = join(newDirectory(t), 'pipe')
+  execFileSync('mkfifo', [pipe])
+  const writer = `setTimeout(() => process.getBuiltinModule('fs').openSync('${pipe}', 'w'), 600)`
+  t.match(run(`open('${pipe}', 'r', () => {}); ${writer}; await endProcess(0)`), { status: 0, signal: null })
+})
