@@ -11,7 +11,8 @@ export function processIo(): CommandIo {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.on(signal, () => {
       // The terminal and the launcher may both deliver the same Ctrl-C.
-      if (stop.signal.aborted && performance.now() - askedAt > 1_000) process.exit(130)
+      // A closed terminal may fail a write before it hangs up, which is no second request.
+      if (signal !== 'SIGHUP' && stop.signal.aborted && performance.now() - askedAt > 1_000) process.exit(130)
       if (!stop.signal.aborted) askedAt = performance.now()
       stop.abort(signal)
     })

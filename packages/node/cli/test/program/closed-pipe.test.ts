@@ -1,4 +1,4 @@
-/** What happens to a command when the reader of its output, such as `head`, is gone. */
+/** What happens to a command when the reader of its output, such as `head` or a terminal, is gone. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -30,3 +30,22 @@ for (const [name, cleansUp] of [
     t.end()
   })
 }
+
+t.test('the hangup that follows a failed write to a closed terminal does not cut the clean-up short', t => {
+  const source = `
+    import { setTimeout as pause } from 'node:timers/promises'
+    import { processIo } from '${join(import.meta.dirname, '../../src/terminal/process-io.ts')}'
+    const io = processIo()
+    io.cleansUp = true
+    io.stdout.emit('error', Object.assign(new Error('write EIO'), { code: 'EIO' }))
+    await pause(1_100)
+    const hangup = new Promise(resolve => process.once('SIGHUP', resolve))
+    process.kill(process.pid, 'SIGHUP')
+    setInterval(() => {}, 1_000)
+    await hangup
+    process.exit(0)`
+  t.doesNotThrow(() =>
+    execFileSync(process.execPath, ['--conditions=hivemind-src', '--input-type=module', '-e', source])
+  )
+  t.end()
+})
