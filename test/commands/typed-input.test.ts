@@ -33,7 +33,7 @@ t.test('events with values that would change are refused, and nothing is appende
   t.match(latin, { code: 2, stderr: /line 2: the text is not UTF-8/ })
   t.match(await post(Buffer.from('{"events":[{"type":"lost","payload":"Zoë"}]}', 'latin1')), {
     status: 400,
-    text: /0xeb/
+    text: /not UTF-8; save it as UTF-8/
   })
   const { client } = site.a
   for (const payload of [
