@@ -35,7 +35,11 @@ const APPLICATIONS = {
   serving: () => {},
   failed: async model => await remove(model).then(async () => await applyOnce(model, { image: 'crashes' })),
   removed: remove,
-  'without the volume': async model => await applyOnce(model, { volumes: [] })
+  async 'without the volume'(model) {
+    model.accepted = ['deletes:shop/db:/data']
+    await applyOnce(model, { volumes: [] })
+    model.accepted = []
+  }
 } satisfies Record<string, Step>
 
 /** These orders are accepted only for a volume that nothing mounts. */

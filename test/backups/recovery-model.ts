@@ -4,7 +4,7 @@
  */
 import { Readable } from 'node:stream'
 import { parseArgs } from 'node:util'
-import { checkAccepted } from '@hivemind/base'
+import { checkAccepted, type Loss } from '@hivemind/base'
 import {
   BACKUP_RECORD,
   diskLabelOf,
@@ -62,6 +62,8 @@ const QUIET_TICKS = 6
 export class RecoveryModel extends PlacedModel {
   /** What `apply` deploys. */
   file: Services = {}
+  /** The IDs of the losses that commands accept. */
+  accepted: readonly string[] = []
   /** By the ID of their resource. */
   readonly disks = new Map<string, Disk>()
   /** Whether nodes make no new disks and end no moves, so that a volume stays in its state. */
@@ -218,7 +220,7 @@ export class RecoveryModel extends PlacedModel {
       propose,
       resources,
       caller: { isAdmin: true, author: 'test' },
-      requireAccepted: checkAccepted,
+      requireAccepted: (losses: readonly Loss[]) => checkAccepted(losses, this.accepted),
       signal: new AbortController().signal,
       announce() {},
       refresh: async () => {},

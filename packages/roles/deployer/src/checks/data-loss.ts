@@ -5,7 +5,7 @@ import { listed, someOf } from '../lists.ts'
 import { hiddenVolumeRefusals } from '../releases/checks.ts'
 import { comesFromElsewhere, keptTraits, replacedProject, traitsOf } from '../releases/consequences/other-project.ts'
 import { imageVolumeRefusals, sharedDatabaseRefusals } from '../releases/image-volumes.ts'
-import { dataFindings, emptyStartRefusals } from '../releases/lost-data.ts'
+import { blankStartRefusals, dataFindings, emptyStartRefusals } from '../releases/lost-data.ts'
 import { droppedMounts } from '../releases/mounts/dropped-mounts.ts'
 import { WrittenFiles } from '../releases/mounts/written-files.ts'
 import { ownMountsOf } from '../releases/protection.ts'
@@ -49,8 +49,8 @@ function emptyStarts(change: Change): string[] {
   const { app, application, after, release, snapshot, now } = change
   if (release === undefined || isOnlyShadow(change)) return []
   if ((release.request.preview ?? application?.app.preview) !== undefined) return []
-  const keys = volumeIdentityOf(change).unconfirmedKeys(after.services, release.request.safeguards?.empty)
-  return emptyStartRefusals(app, keys, snapshot, now)
+  const { added, wiped } = volumeIdentityOf(change).unconfirmedKeys(after.services, release.request.safeguards?.empty)
+  return [...emptyStartRefusals(app, added, snapshot, now), ...blankStartRefusals(app, wiped, snapshot, now)]
 }
 
 /** The snapshot comes only with the rollout, and a newer database upgrades the files that it finds at once. */

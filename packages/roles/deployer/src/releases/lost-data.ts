@@ -1,7 +1,7 @@
 /** What the plan of an order says about volumes whose data is out of reach, or is about to be passed over. Pure. */
 
-import { adviceText, hasOtherSource, recoveryAdvice } from '@hivemind/contracts'
-import { remedyText } from '@hivemind/role'
+import { adviceText, hasOtherSource, recoveryAdvice, restoreCommand } from '@hivemind/contracts'
+import { remedyText, shellLine } from '@hivemind/role'
 import { removalSteps } from '../problem-types.ts'
 import { needsRestore } from '../rollout/resources/restores.ts'
 import { type NamedSpec, servicesOf } from '../state/applications.ts'
@@ -16,6 +16,12 @@ export interface DataFindings {
 }
 
 const mountsOf = (services: readonly NamedSpec[]) => services.flatMap(({ spec }) => spec.volumes)
+
+function servedVolumes(app: string, snapshot: Snapshot): string[] {
+  const application = snapshot.applications.get(app)
+  const services = application === undefined ? [] : servicesOf(application, application.app.serving)
+  return mountsOf(services).map(({ name, external }) => (external ? name : volumeName(app, name)))
+}
 
 /**
  * An order that could only wait for a volume is refused. If the serving release waits for it already, that is a
@@ -33,9 +39,7 @@ export function dataFindings(
   if (application?.app.removing === true) return { refusals: [], warnings: [] }
   if (!supportsProtectedVolumes(snapshot.view)) return { refusals: [], warnings: [] }
   const mounts = mountsOf(services.filter(({ spec }) => spec.replicas > 0))
-  const served = mountsOf(application === undefined ? [] : servicesOf(application, application.app.serving)).map(
-    ({ name, external }) => (external ? name : volumeName(app, name))
-  )
+  const served = servedVolumes(app, snapshot)
   const owed = mounts.filter(({ name }) => needsRestore(name, app, snapshot)).map(({ name }) => volumeName(app, name))
   const awaited = sourcesOf(app, mounts, snapshot, now).filter(
     ({ name, disk }) => disk.state !== 'blank' && (disk.state !== 'removed' || owed.includes(name))
@@ -66,6 +70,26 @@ export function emptyStartRefusals(app: string, keys: readonly string[], snapsho
     `${advice.cause}, and would start empty although the data still exists. ${advice.remedy.replace(/\.$/, '')}. ` +
       `To start without it: hivemind apply ${options.map(key => `--empty ${key}`).join(' ')}`
   ]
+}
+
+/**
+ * The same for a volume that exists but was wiped. A release that serves it already goes on with it.
+ *
+ * @param keys - of the wiped volumes that a release mounts without anybody having asked for empty ones
+ */
+export function blankStartRefusals(app: string, keys: readonly string[], snapshot: Snapshot, now: number): string[] {
+  if (!supportsProtectedVolumes(snapshot.view)) return []
+  const served = servedVolumes(app, snapshot)
+  return keys.flatMap(key =>
+    sourcesOf(app, [{ name: key }], snapshot, now).flatMap(volume => {
+      const { name, backup } = volume
+      if (backup === undefined || served.includes(name)) return []
+      return (
+        `the volume ${name} would start empty, although it has a backup. To use that: ` +
+        `${shellLine(restoreCommand([volume]))} --at ${backup.name}. To start without it: hivemind apply --empty ${key}`
+      )
+    })
+  )
 }
 
 /** A replica with volumes is removed only when it has certainly stopped, so waiting does not end such a removal. */

@@ -3,7 +3,7 @@
  * service has its data today. Pure.
  */
 
-import { GUEST_KINDS, lifeOf, type Safeguards, wasEverPlaced } from '@hivemind/contracts'
+import { GUEST_KINDS, hasDisks, lifeOf, type Safeguards, wasEverPlaced } from '@hivemind/contracts'
 import { hivemind, shellLine } from '@hivemind/role'
 import { listed, someOf } from '../lists.ts'
 import { type NamedSpec, ownValue, predecessorsOf } from '../state/applications.ts'
@@ -86,17 +86,23 @@ export class VolumeIdentity {
     )
   }
 
-  /** The volumes that these services would create, and that `--empty` does not name. */
-  unconfirmedKeys(services: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
-    return [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
-      key => !this.#exists(key) && !empty.some(one => this.#means(one, key))
+  /** The volumes of these services that would start empty, and that `--empty` does not name. */
+  unconfirmedKeys(services: readonly NamedSpec[], empty: Choices['empty'] = []): Record<'added' | 'wiped', string[]> {
+    const keys = [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
+      key => !empty.some(one => this.#means(one, key))
     )
+    return { added: keys.filter(key => !this.#exists(key)), wiped: keys.filter(key => this.#isWiped(key)) }
+  }
+
+  #isWiped(name: string): boolean {
+    const row = this.#snapshot.find(GUEST_KINDS.guest, volumeResource(this.#app, { name }))
+    return row !== undefined && wasEverPlaced(lifeOf(row)) && !hasDisks(lifeOf(row))
   }
 
   /** The paths of a removed application or service are not on record, so a new service's key may be a renamed one. */
   unusedRefusals(wanted: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
     const newcomers = wanted.filter(({ name }) => this.#present.every(one => one.name !== name))
-    const added = this.unconfirmedKeys(newcomers, empty)
+    const { added } = this.unconfirmedKeys(newcomers, empty)
     const prefix = volumeResource(this.#app, { name: '' })
     const used = new Set(
       [...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes).map(one => volumeResource(this.#app, one))
@@ -121,7 +127,7 @@ export class VolumeIdentity {
       this.#volumeOf(key, aliases) === key ? 'ignored' : 'kept'
     )
     const described = (key: string): string => `${key} (${volumeName(this.#app, this.#volumeOf(key, aliases))})`
-    const added = ownMountsOf(wanted).filter(({ name }) => !this.#exists(name))
+    const added = ownMountsOf(wanted).filter(({ name }) => !this.#exists(name) || this.#isWiped(name))
     return [
       ...listed('these keys keep the volume given in their "name"', kept.map(described)),
       ...listed(
