@@ -9,7 +9,7 @@ import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemin
 import { enableCommandOf } from '@hivemind/catalogue'
 import { type Control, fenceOf, grantsOf, isUnreachable, type Role, worksOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
-import { type AnswerPart, type Input, type Output } from '../../calls/table.ts'
+import type { AnswerPart, Input, Output } from '../../calls/table.ts'
 import { shuffled } from '../../calls/voters.ts'
 import { claimantIn, type RoleCall, type RoleHandlers, type RoleReachOptions, roleCallHandlers } from './handlers.ts'
 

@@ -100,8 +100,8 @@ export class UsageTable implements RecentUsage {
     for (const { topic, origin } of feeds.drop) if (topic === USAGE) this.#published.delete(origin)
     for (const row of feeds.put) if (row.topic === USAGE) this.#published.set(row.origin, row)
     this.#applyResources(resources)
-    // A node that only loses the role, and can be reached, still has its counts on its disk. One that leaves may be dead
-    // although the log does not say so yet.
+    // A node that only loses the role, and can be reached, still has its counts on its disk. One that leaves may be
+    // dead although the log does not say so yet.
     const disabled = members.put.filter(
       row => !isCounter(row) && (row.isLeaving === true || this.#members.get(row.id)?.reachable === false)
     )
