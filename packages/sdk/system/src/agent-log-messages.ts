@@ -89,8 +89,6 @@ export const KNOWN_MESSAGES: readonly string[] = [
   'the role was',
   'the snapshot was not saved, because a peer sent a newer one',
   'the system clock stepped; jobs and log entries follow when the new time has lasted for up to ten minutes',
-  'the tags of the join token cannot be read',
-  'the tags of the join token cannot be set:',
   'the trace begins',
   'the trace ends',
   'the trace file cannot be written; tracing stops',
