@@ -3,15 +3,24 @@
  */
 import * as fc from 'fast-check'
 import t from 'tap'
-import { type Control, fenceOf, grantsOf, start } from '../../src/index.ts'
+import { type Control, fenceOf, grantsOf, isInService, type Role, runsOn, start } from '../../src/index.ts'
 import { history, write } from '../fixtures/random-history.ts'
 
 const MACHINES = ['a', 'b', 'c', 'd', 'e'] as never[]
 
-/** All valid fencing tokens, as `role member fence`. */
+/**
+ * A role for every node has one token for all members. It excludes nobody, and only pauses while a member is set up or
+ * leaves, since a departure can be cancelled.
+ */
+function tokenOf(control: Control, role: Role, member: never): number | null {
+  const isPaused = role.holders === 0 && control.members.has(member) && !isInService(control, member)
+  return isPaused && runsOn(control, role, member) ? role.changedIndex : fenceOf(control, role.id, member)
+}
+
+/** All fencing tokens that have not ended, as `role member fence`. */
 const valid = (control: Control): string[] =>
-  [...control.roles.keys()].flatMap(role =>
-    MACHINES.map(member => [role, member, fenceOf(control, role, member)])
+  [...control.roles.values()].flatMap(role =>
+    MACHINES.map(member => [role.id, member, tokenOf(control, role, member)])
       .filter(([, , fence]) => fence !== null)
       .map(row => row.join(' '))
   )
