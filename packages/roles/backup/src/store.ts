@@ -5,7 +5,14 @@ import { basename, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type BackupPart, CLUSTER_BACKUP_FILE, type RepositoryAccess } from '@hivemind/contracts'
 import { commandLineOf } from '@hivemind/system'
-import { listSnapshots, type ResticOptions, restic, resticMessages, type Snapshot } from '@hivemind/system/restic'
+import {
+  listSnapshots,
+  ResticError,
+  type ResticOptions,
+  restic,
+  resticMessages,
+  type Snapshot
+} from '@hivemind/system/restic'
 import type { Part } from './health/schedule.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
 
@@ -20,6 +27,8 @@ export interface Store {
   /** Open the repository, and give a silent server little time, because a person is waiting. */
   readonly probe: () => Promise<unknown>
   readonly create: () => Promise<unknown>
+  /** Fail with damage if a new repository has the key of an interrupted `create` beside its own. */
+  readonly expectOneKey: () => Promise<unknown>
   /** Listing the snapshots writes nothing, not even a lock. */
   readonly snapshots: () => Promise<readonly Snapshot[]>
   /** Unlike `snapshots`, this opens none of them, and so leaves out none whose download has failed. */
@@ -71,6 +80,7 @@ export const resticStore =
     return {
       probe: () => within(PROBE_MS, options => restic(access, ['cat', '--no-lock', 'config'], options)),
       create: () => within(SHORT_MS, options => restic(access, ['init'], options)),
+      expectOneKey: () => within(SHORT_MS, options => expectOneKey(access, options)),
       snapshots: () => within(SHORT_MS, options => listSnapshots(access, options)),
       snapshotIds: () =>
         within(SHORT_MS, async options => (await list(access, 'snapshots', options)).map(id => ({ id }))),
@@ -93,6 +103,15 @@ export const resticStore =
 
 const list = async (access: RepositoryAccess, type: string, options: ResticOptions): Promise<readonly string[]> =>
   (await restic(access, ['list', '--no-lock', type], options)).match(/^[0-9a-f]{64}$/gm) ?? []
+
+/**
+ * restic writes the key before the configuration. Recent releases refuse to create a repository beside a lone key, but
+ * 0.14 adds a second key with the same password. Such a repository opens only if the server lists that key first.
+ */
+async function expectOneKey(access: RepositoryAccess, options: ResticOptions): Promise<void> {
+  if ((await list(access, 'keys', options)).length > 1)
+    throw new ResticError('the repository has a key of an interrupted creation', 'damaged')
+}
 
 /** The cache begins empty, because a good copy there would hide a bad file in the repository. */
 async function check(

@@ -10,12 +10,12 @@
 import { BACKUP_JOB, BACKUP_RECORD, type BackupRecord } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
-import { isMissing, type Snapshot } from '@hivemind/system/restic'
+import { isDamaged, isMissing, type Snapshot } from '@hivemind/system/restic'
 import { indexTag, writerTag } from './cluster-snapshots.ts'
 import type { Config } from './config.ts'
 import { Grants, grantDigest, passwordsOf } from './grants.ts'
 import { type Handover, readHandover, writeHandover } from './handover.ts'
-import { showsDamage } from './health/damage.ts'
+import { newHealth, showsDamage, writeHealth } from './health/damage.ts'
 import { generationOf, presentAccess, presentBackups, presentFolder, presentSecret } from './health/generations.ts'
 import { Reader } from './health/reader.ts'
 import { dueKeyId } from './health/rotation.ts'
@@ -310,15 +310,39 @@ export class Worker {
 
   async #open(store: Store): Promise<void> {
     if (this.#isOpen) return
-    await store.unlock().catch(async (error: unknown) => {
-      if (!isMissing(error)) throw error
-      // A new repository would hide that a disk is not mounted, or that a bucket was emptied.
-      this.lost = presentBackups(this.subject, this.#recoveryKey).map(({ name }) => name)
-      if (this.missing > 0) throw error
-      await store.create()
-    })
+    const backups = presentBackups(this.subject, this.#recoveryKey)
+    if (backups.length === 0) await this.#create(store)
+    else
+      await store.unlock().catch((error: unknown) => {
+        // A new repository would hide that a disk is not mounted, or that a bucket was emptied.
+        if (isMissing(error)) this.lost = backups.map(({ name }) => name)
+        throw error
+      })
     if (this.missing > 0) await this.#list(store)
     this.#isOpen = true
+  }
+
+  /**
+   * Create the repository unless it exists. If a crash has left the remains of one, the step ends and is repeated in
+   * the next generation. That happens only once, so that a server which garbles everything is reported as damage.
+   */
+  async #create(store: Store): Promise<void> {
+    const { context, now } = this.#session
+    const mayMove = context.view.keepsHealth && generationOf(this.subject, this.#recoveryKey) === 1
+    try {
+      await store.unlock().catch(async (error: unknown) => {
+        if (!isMissing(error)) throw error
+        await store.create()
+      })
+      await store.expectOneKey()
+    } catch (error) {
+      if (mayMove && isDamaged(error)) {
+        const health = newHealth(this.subject, this.#recoveryKey, now(), 2)
+        await writeHealth(context, this.subject, health, 'the creation of the repository was interrupted')
+        this.running?.stop.abort()
+      }
+      throw error
+    }
   }
 
   async #list(store: Store): Promise<readonly Snapshot[]> {

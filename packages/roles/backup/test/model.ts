@@ -51,6 +51,8 @@ export class World {
   readonly damage = new Map<string, { readonly part: number; reads: number }>()
   /** The parts of the application's first repository that were read back, such as `3/30`. */
   readonly reads: string[] = []
+  /** The repositories whose creation was interrupted once. */
+  readonly remains = new Set<string>()
   readsHang = false
   sightings: Array<{ secret: string; at: number }> = []
   /** The node that reports them. */
@@ -361,6 +363,9 @@ export class World {
         effect(() =>
           this.repositories.set(access.repository, { password: access.password, snapshots: [], isLocked: false })
         ),
+      expectOneKey: async () => {
+        if (this.remains.has(access.repository)) throw new ResticError('two keys', 'damaged')
+      },
       snapshots: () => effect(() => [...this.#open(access).snapshots]),
       forget: async ids => {
         await change(repository => {

@@ -179,3 +179,21 @@ t.test('false reports cause one whole read a day, and none if their node lacks t
     t.strictSame([world.reads.filter(part => part === '1/1').length, world.problems], [expected, []])
   }
 })
+
+t.test('backups go to the next folder by themselves if the creation of the first was interrupted', async t => {
+  const world = new World()
+  world.remains.add(FOLDER)
+  await world.enable()
+  await world.run(12)
+  t.same(new Set(world.shop.backups.map(({ secret }) => secret)), new Set([secretOf(`${SHOP}@2`)]))
+  t.ok(world.isRestorable)
+  t.same(world.problems, [])
+})
+
+t.test('damage in the second new folder is reported', async t => {
+  const world = new World()
+  world.remains.add(FOLDER).add(`${FOLDER}@2`)
+  await world.enable()
+  await world.run(30)
+  t.same([world.problems, world.repositories.has(`${FOLDER}@3`)], [DAMAGED, false])
+})

@@ -111,3 +111,12 @@ t.test('the limits of a prune grow with the repository', async t => {
     [1, 2, 168]
   )
 })
+
+t.test('a repository that is created over the key of an interrupted creation counts as damaged', { skip }, async t => {
+  const repository = join(directory, 'interrupted')
+  const fresh = open(repository)
+  await fresh.create()
+  await fresh.expectOneKey()
+  rmSync(join(repository, 'config'))
+  await t.rejects(fresh.create().then(fresh.expectOneKey), { reason: 'damaged' })
+})
