@@ -10,8 +10,18 @@ import type { Store } from './store.ts'
 /** What occurs in the entries of a block. */
 export interface BlockSummary {
   readonly actors: readonly string[]
+  /** The types that the API shows for the entries. */
+  readonly types: readonly string[]
   /** Hashes of all texts; null when there are too many. */
+  readonly hashes: Uint32Array | null
+}
+
+/** Releases before 0.1.9 wrote only `actors`, and other hashes as `texts`. To them, null means too many texts. */
+interface StoredSummary extends Pick<BlockSummary, 'actors'> {
   readonly texts: readonly number[] | null
+  readonly types?: readonly string[]
+  /** In base64, and little-endian as on all supported machines. */
+  readonly hashes?: string | null
 }
 
 /** The name of a resource as of an entry. The kind is empty if no entry has told it. */
@@ -36,11 +46,16 @@ export class SearchRecords {
 
   async summary(last: number): Promise<BlockSummary | null> {
     const bytes = await this.#store.get(summaryKey(last))
-    return bytes === undefined ? null : ((decodeJson(summaryKey(last), bytes) as BlockSummary | undefined) ?? null)
+    const stored = bytes === undefined ? undefined : (decodeJson(summaryKey(last), bytes) as StoredSummary | undefined)
+    if (stored?.types === undefined) return null
+    const { actors, types, hashes } = stored
+    return { actors, types, hashes: hashes == null ? null : new Uint32Array(Uint8Array.fromBase64(hashes).buffer) }
   }
 
-  async putSummary(last: number, summary: BlockSummary): Promise<void> {
-    await this.#store.put(summaryKey(last), encodeJson(summaryKey(last), summary))
+  async putSummary(last: number, { actors, types, hashes }: BlockSummary): Promise<void> {
+    const text = hashes && new Uint8Array(hashes.buffer, hashes.byteOffset, hashes.byteLength).toBase64()
+    const stored: StoredSummary = { actors, texts: null, types, hashes: text }
+    await this.#store.put(summaryKey(last), encodeJson(summaryKey(last), stored))
   }
 
   /** Those that are known, by ID. */

@@ -110,6 +110,8 @@ export function createLocalNode(parts: LocalNodeParts): LocalNode {
     ...exportAndBackup(parts),
     readableIndex: () => runtime.appliedIndex.value,
     searchLog: search => runtime.indexes.search.find(search),
+    skipToType: (type, from, through) =>
+      runtime.indexes.search.skipToType(type, from, through, runtime.appliedIndex.value),
     objects: runtime.indexes.objects,
     events: runtime.events,
     waitForApplied: (index, deadlineMs) => runtime.waitForApplied(index, deadlineMs),

@@ -17,6 +17,12 @@ type KeyTables = Pick<Control, 'keys' | 'resources'>
 /** The key by which a resource's name is unique among those of its kind. */
 export const nameKey = (kind: string, name: string): string => `name-${kind}/${name}`
 
+/** The resources of all kinds that have a name. */
+export const resourcesNamed = (control: KeyTables & Pick<Control, 'idsByKind'>, name: string): readonly Resource[] =>
+  [...control.idsByKind.keys()].flatMap(
+    kind => control.resources.get(control.keys.get(nameKey(kind, name))?.resource ?? '') ?? []
+  )
+
 /** All keys of a resource: its name, the explicit ones, and those that its definition claims. */
 export const keysOf = ({
   kind,

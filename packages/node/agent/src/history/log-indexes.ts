@@ -52,6 +52,7 @@ export class LogIndexes {
   skipTo(applied: Index): void {
     this.#events.indexThrough(applied)
     this.objects.indexThrough(applied)
+    this.search.forgetNamedBlocks()
     this.#removals.reset(this.#options.kernel.control.resources)
   }
 

@@ -27,15 +27,20 @@ export interface LogRow {
 export function rowOf({ index, term, epoch, kind, hash, envelope }: Omit<LogRow, 'bytes'>): ApiRow {
   const place = { index, term, epoch }
   if (envelope === null) {
-    const [shown, type] =
-      kind === 'noop'
-        ? (['noop', 'leader-elected'] as const)
-        : ([kind === 'configuration' ? kind : 'decision', 'undecodable'] as const)
+    const shown = kind === 'command' ? 'decision' : kind
+    const type = typeOf({ kind, envelope })
     return { ...place, kind: shown, type, payload: null, hash, at: null, txid: null, actor: null, reason: '' }
   }
   const { at, txid, actor, cause, reason } = envelope
   const why = { ...(cause === '' ? {} : { cause }), reason }
   return { ...place, ...payloadOf(kind, envelope), hash, at: timeText(at), txid, actor, ...why }
+}
+
+/** The `type` of an entry's row. */
+export function typeOf({ kind, envelope }: Pick<LogRow, 'kind' | 'envelope'>): string {
+  if (kind === 'noop') return 'leader-elected'
+  if (envelope === null) return 'undecodable'
+  return (kind === 'command' ? eventIn(envelope)?.event : undefined) ?? envelope.type
 }
 
 /** A row that says so if its entry had no effect, or may have had none. */
@@ -45,11 +50,13 @@ export function rowWithOutcome(stored: LogRow, record: { outcomeOf(index: number
   return outcome === null ? row : { ...row, outcome }
 }
 
-function payloadOf(kind: LogRow['kind'], { type, body }: Envelope): Pick<ApiRow, 'kind' | 'type' | 'payload'> {
-  if (kind === 'noop') return { kind: 'noop', type: 'leader-elected', payload: null }
+function payloadOf(kind: LogRow['kind'], envelope: Envelope): Pick<ApiRow, 'kind' | 'type' | 'payload'> {
+  const { body } = envelope
+  const type = typeOf({ kind, envelope })
+  if (kind === 'noop') return { kind, type, payload: null }
   if (kind === 'configuration') return { kind: 'configuration', type, payload: body }
-  const found = eventIn({ type, body })
-  if (found !== null) return { kind: 'event', type: found.event, payload: found.payload }
+  const found = eventIn(envelope)
+  if (found !== null) return { kind: 'event', type, payload: found.payload }
   return {
     kind: 'decision',
     type,

@@ -189,6 +189,8 @@ export interface LocalNode {
   readableIndex(): Index
   /** Find entries by actor and object. */
   searchLog(search: Search): Promise<Matches>
+  /** The first entry of a range that may have a type, or the one after the range. */
+  skipToType(type: string, from: number, through: number): Promise<number>
   readonly objects: ObjectEntries
   /** Resolves when entry `index` is applied. @throws {HivemindError} HIVE_READ_TIMEOUT */
   waitForApplied(index: Index, deadlineMs: number): Promise<void>

@@ -24,6 +24,8 @@ const WRITES: Readonly<Record<number, Partial<Envelope>>> = {
   2001: byRole('event-appended', { event: 'shop.ordered', payload: null }),
   2002: { body: { event: 'other', payload: 'shop.ordered' } },
   3000: { body: { event: 'large', payload: ['inside', 'x'.repeat(20_000)] } },
+  3500: { body: { event: 'other', payload: { key: ['say "hi"', 'C:\\', 'Zoë', '\ud800', 'after'] } } },
+  3600: { ...eventEnvelope('foreign'), actor: 'person:zoë' },
   4000: byRole('resource-removed', { id: 'R1', from: 2 }),
   [END]: byRole('resource-removed', { id: 'R0', from: 1 })
 }
@@ -132,4 +134,30 @@ t.test('a search for events leaves no summary that hides the texts of a large pa
   const searchIndex = new SearchIndex({ ...(await made(t)), ...NO_STATE })
   t.equal(await find(searchIndex, { event: 'large' }), '3000 undefined/undefined')
   t.equal(await find(searchIndex, { object: 'inside' }), '3000 undefined/undefined')
+})
+
+t.test('a summary has every text of an event, however its JSON spells it', async t => {
+  const searchIndex = new SearchIndex({ ...(await made(t)), ...NO_STATE })
+  for (const object of ['say "hi"', 'C:\\', 'Zoë', '\ud800', 'after'])
+    t.equal(await find(searchIndex, { object }), '3500 undefined/undefined', object)
+  t.equal(await find(searchIndex, { actor: 'zoë', event: 'foreign' }), '3600 undefined/undefined')
+})
+
+t.test('a filter by type skips the complete blocks that lack the type, without reading them again', async t => {
+  const { wal, db } = await made(t)
+  let reads = 0
+  const read: typeof wal.read = async (...given) => {
+    reads++
+    return await wal.read(...given)
+  }
+  const searchIndex = new SearchIndex({ db, wal: { first: () => wal.first(), read }, ...NO_STATE })
+  const skip = (type: string, from: number, through = END) => searchIndex.skipToType(type, from, through, END)
+  t.equal(await skip('unknown', 1), 5 * BLOCK_ENTRIES + 1)
+  reads = 0
+  t.equal(await skip('shop.ordered', 1), BLOCK_ENTRIES + 1)
+  t.equal(await skip('shop.ordered', 1500), 1500)
+  t.equal(await skip('shop.ordered', 3000, 4000), 4001)
+  t.equal(await skip('resource-created', 3), 3)
+  t.equal(await skip('role-wrote', 1500), 3 * BLOCK_ENTRIES + 1)
+  t.equal(reads, 0)
 })

@@ -4,8 +4,7 @@ import type { Consistency, Reply } from '@hivemind/api'
 type Page = Reply<'log-read'>
 type Read = (query: LogRange) => Promise<Page>
 
-/** How far back `readLatestOfType` looks. The agent decodes every entry on the way. */
-export const SEARCHED_ENTRIES_MAX = 100_000
+/** The entries that one page with a type covers. */
 const WINDOW_ENTRIES = 10_000
 
 export interface LogRange {
@@ -33,18 +32,24 @@ export async function readRange(read: Read, range: LogRange): Promise<Page> {
   return { ...first, items, page: { ...first.page, next } }
 }
 
-/** The API filters only the last `tail` entries, so this goes on backwards until it has that many of the type. */
+/**
+ * The API filters only the last `tail` entries, so this goes on backwards until it has that many of the type.
+ *
+ * @param goesOn - gets the number of entries that are left, and may end the search
+ */
 export async function readLatestOfType(
   read: Read,
-  range: LogRange & { readonly tail: number; readonly type: string }
+  range: LogRange & { readonly tail: number; readonly type: string },
+  goesOn: (left: number) => boolean
 ): Promise<Page> {
   const { tail, type } = range
   const latest = await readRange(read, range)
-  const oldest = Math.max(latest.page.first, latest.page.end - SEARCHED_ENTRIES_MAX + 1)
   let { items } = latest
-  for (let through = latest.page.end - tail; through >= oldest && items.length < tail; through -= WINDOW_ENTRIES) {
+  const { first } = latest.page
+  let through = latest.page.end - tail
+  for (; through >= first && items.length < tail && goesOn(through - first + 1); through -= WINDOW_ENTRIES) {
     let earlier: Page['items'] = []
-    for (let from = Math.max(oldest, through - WINDOW_ENTRIES + 1); from <= through;) {
+    for (let from = Math.max(first, through - WINDOW_ENTRIES + 1); from <= through;) {
       const found = await read({ type, consistency: 'stale', from, limit: through - from + 1 })
       earlier = [...earlier, ...found.items.filter(({ index }) => index <= through)].slice(-tail)
       from = Math.max(found.page.next, from + 1)

@@ -79,6 +79,12 @@ export class Progress {
     this.#turn()
   }
 
+  /** Show how far the current step has come. Unlike a new step, this does not postpone the line without a terminal. */
+  advance(text: string): void {
+    if (this.#step === null) this.step(text)
+    else this.#step.text = text
+  }
+
   done(text: string): void {
     this.#end(paint(this.style, 'green', sign(this.style, 'done')), text)
   }

@@ -1,6 +1,6 @@
 /** `hivemind log`: appends to the replicated log, and reads, searches and exports its entries. */
 import { once } from 'node:events'
-import type { Client, LogRow } from '@hivemind/api'
+import type { Client, LogPage, LogRow } from '@hivemind/api'
 import { eventJson } from '@hivemind/api/internal'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, timeIn, usageError } from '@hivemind/command'
@@ -9,6 +9,7 @@ import {
   ageText,
   errorFromProblem,
   fields,
+  formatCount,
   logPositionText,
   printable,
   reasonOption,
@@ -20,7 +21,7 @@ import {
 import { appendLines } from '../../cluster/event-lines.ts'
 import { refuseIgnoredInput } from '../../cluster/event-mistakes.ts'
 import { EventSender } from '../../cluster/event-sender.ts'
-import { type LogRange, readLatestOfType, readRange, SEARCHED_ENTRIES_MAX } from '../../terminal/log-pages.ts'
+import { type LogRange, readLatestOfType, readRange } from '../../terminal/log-pages.ts'
 import { contactText, rowText, typeText } from '../../terminal/log-text.ts'
 
 export const logAppend = defineCommand({
@@ -112,10 +113,11 @@ export const logTail = defineCommand({
     const consistency = options.consistency as 'stale'
     const searchesBack = type !== undefined && from === undefined && number > 0
     const page = searchesBack
-      ? await readLatestOfType(read, { tail: number, type, consistency })
+      ? await readLatestOfType(read, { tail: number, type, consistency }, left => goesOn(context, left))
       : await readRange(read, { ...range, consistency, ...(type === undefined ? {} : { type }) })
-    if (searchesBack && page.items.length < number && page.page.end - page.page.first >= SEARCHED_ENTRIES_MAX)
-      context.progress.hint(`(searched the last ${SEARCHED_ENTRIES_MAX} entries; for older ones, use --from)`)
+    context.progress.clear()
+    if (searchesBack && context.io.stop.aborted) return EXIT.interrupted
+    if (searchesBack && page.items.length < number) hintAtCompaction(context, page.page.first)
     const items = number === 0 ? [] : page.items
     if (context.output.form === 'json' && !follow) context.output.show(resultOf({ ...page, items }, () => ''))
     else for (const row of items) writeRow(context, row)
@@ -123,6 +125,17 @@ export const logTail = defineCommand({
     return follow ? await followRows(context, client, page.page.next, type) : EXIT.ok
   }
 })
+
+/** Show the progress of a search. @returns false after Ctrl-C */
+function goesOn({ progress, io }: Context, left: number): boolean {
+  progress.advance(`searching the log, ${formatCount(left)} entries to go`)
+  return !io.stop.aborted
+}
+
+/** For a search that has reached the first entry on this node. */
+function hintAtCompaction({ progress }: Context, first: number): void {
+  if (first > 1) progress.hint(`(the log of this node begins at entry ${first}; older entries were compacted)`)
+}
 
 /** Show new entries until Ctrl-C. */
 async function followRows(context: Context, client: Client, from: number, type: string | undefined): Promise<ExitCode> {
@@ -211,17 +224,17 @@ export const logSearch = defineCommand({
   async run({ options: { since, until, actor = '', object = '', number } }, context) {
     const client = await context.client()
     const from = timeIn('--since', since)
-    const to = until === undefined ? Date.now() : timeIn('--until', until)
-    const range = {
-      from: await indexAt(client, from - CLOCKS_MS, 'low'),
-      through: await indexAt(client, to + CLOCKS_MS, 'high')
-    }
+    // The clock of the leader may be ahead of this one.
+    const to = until === undefined ? Infinity : timeIn('--until', until)
+    const { meta, page } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
+    const through = until === undefined ? page.end : await indexAt(client, page, to + CLOCKS_MS, 'high')
     const isInTime = ({ at }: LogRow): boolean => at !== null && Date.parse(at) >= from && Date.parse(at) <= to
-    const search = { ...range, actor, object, number, isInTime }
-    const items = actor === '' && object === '' ? await scan(context, search) : await lookUp(context, search)
+    // One more than is shown tells whether there are more.
+    const search = { log: page, sinceMs: from - CLOCKS_MS, through, number: number + 1, isInTime }
+    const found = await (actor === '' && object === '' ? scan(context, search) : lookUp(context, search, actor, object))
+    const items = found.slice(0, number).reverse()
     context.progress.clear()
     if (context.io.stop.aborted) return EXIT.interrupted
-    const { meta } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
     context.output.show(
       resultOf({ kind: 'LogRowList', items, meta }, style =>
         items.length === 0
@@ -229,66 +242,71 @@ export const logSearch = defineCommand({
           : items.map(row => rowText({ ...row, type: headOf(row) }, style)).join('\n')
       )
     )
+    if (found.length > number) context.progress.hint(`(the latest ${number}; for earlier ones, use -n or --until)`)
+    else if (page.first > 1 && ((await timeAt(client, page.first)) ?? Infinity) > from)
+      hintAtCompaction(context, page.first)
     return EXIT.ok
   }
 })
 
 interface Search {
-  readonly from: number
+  readonly log: LogPage['page']
+  /** No match comes before an entry that is older than this. */
+  readonly sinceMs: number
   readonly through: number
-  readonly actor: string
-  /** Empty for any. */
-  readonly object: string
   readonly number: number
   readonly isInTime: (row: LogRow) => boolean
 }
 type Match = LogRow & { readonly object?: string | undefined }
 
-const readPage = (client: Client, from: number, limit: number) =>
-  client.call('log-read', { query: { from, limit, consistency: 'stale' } })
+/** The time of an entry, or of one soon after it, because an election has none. */
+async function timeAt(client: Client, from: number): Promise<number | null> {
+  const { items } = await client.call('log-read', { query: { from, limit: 10, consistency: 'stale' } })
+  const at = items.find(row => row.at !== null)?.at
+  return at == null ? null : Date.parse(at)
+}
 
 /** An index at most a page below or above the entries of a time, found by bisection, since a log may have millions. */
-async function indexAt(client: Client, time: number, side: 'low' | 'high'): Promise<number> {
-  const {
-    page: { first, end }
-  } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
-  let low = first
-  let high = Math.max(first, end)
+async function indexAt(client: Client, log: LogPage['page'], time: number, side: 'low' | 'high'): Promise<number> {
+  let low = log.first
+  let high = Math.max(log.first, log.end)
   while (high - low > PAGE) {
     const middle = Math.floor((low + high) / 2)
-    const at = (await readPage(client, middle, 10)).items.find(row => row.at !== null)?.at
-    if (at == null ? side === 'high' : Date.parse(at) < time) low = middle
+    const at = await timeAt(client, middle)
+    if (at === null ? side === 'high' : at < time) low = middle
     else high = middle
   }
   return side === 'low' ? low : high
 }
 
-/** Search with the index of the agent, from the end. */
-async function lookUp({ client, io, progress }: Context, { number, isInTime, ...search }: Search): Promise<Match[]> {
+/** Search with the index of the agent. @returns the latest first */
+async function lookUp(context: Context, search: Search, actor: string, object: string): Promise<Match[]> {
+  const { log, sinceMs, through, number, isInTime } = search
+  const client = await context.client()
+  const from = await indexAt(client, log, sinceMs, 'low')
   const found: Match[] = []
-  let query = { ...search, ids: '', limit: Math.min(Math.max(number, 100), PAGE) }
-  while (!io.stop.aborted) {
-    const {
-      items,
-      page: { next, ids }
-    } = await (await client()).call('log-search', { query })
+  let query = { from, through, actor, object, ids: '', limit: Math.min(Math.max(number, 100), PAGE) }
+  for (;;) {
+    const { items, page } = await client.call('log-search', { query })
     found.push(...items.filter(isInTime))
-    if (next === null || found.length >= number) break
-    progress.step(`searching the log, ${next - search.from + 1} entries to go`)
-    query = { ...query, through: next, ids }
+    if (page.next === null || found.length >= number || !goesOn(context, page.next - from + 1)) return found
+    query = { ...query, through: page.next, ids: page.ids }
   }
-  return found.slice(0, number).reverse()
 }
 
-/** Read all entries of the time range. */
-async function scan(context: Context, { from, through, number, isInTime }: Search): Promise<Match[]> {
+/** Read backwards until there are enough entries, or the time range has ended. @returns the latest first */
+async function scan(context: Context, { log, sinceMs, through, number, isInTime }: Search): Promise<Match[]> {
   const client = await context.client()
-  let found: Match[] = []
-  for (let next = from; next <= through && !context.io.stop.aborted;) {
-    const { items, page } = await readPage(client, next, PAGE)
-    if (items.length === 0) break
-    found = [...found, ...items.filter(isInTime)].slice(-number)
-    next = page.next
+  const read = (query: LogRange) => client.call('log-read', { query })
+  const found: Match[] = []
+  for (let last = through, size = Math.min(number, PAGE); last >= log.first; size = Math.min(2 * size, PAGE)) {
+    const from = Math.max(log.first, last - size + 1)
+    const { items } = await readRange(read, { from, limit: last - from + 1, consistency: 'stale' })
+    found.push(...items.filter(isInTime).reverse())
+    const isPast =
+      items.every(({ at }) => at === null || Date.parse(at) < sinceMs) && items.some(({ at }) => at !== null)
+    if (found.length >= number || isPast || !goesOn(context, from - log.first)) break
+    last = from - 1
   }
   return found
 }

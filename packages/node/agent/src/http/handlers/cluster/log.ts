@@ -3,10 +3,11 @@
 import type { Consistency, LogPage, LogRow } from '@hivemind/api'
 import { API_VERSION, errorOf, isObject } from '@hivemind/api/internal'
 import { HivemindError, type Index, index } from '@hivemind/base'
-import { rowOf, rowWithOutcome } from '../../../history/log-rows.ts'
+import { resourcesNamed } from '@hivemind/control'
+import { rowOf, rowWithOutcome, typeOf } from '../../../history/log-rows.ts'
 import { readPosition } from '../../../history/position.ts'
 import { READ_BYTES_MAX } from '../../../history/row-reader.ts'
-import type { Matches } from '../../../history/search-index.ts'
+import { lastOfBlockWith, type Matches } from '../../../history/search-index.ts'
 import { mapInSlices } from '../../../os/slices.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { metaOf } from '../../../status/status.ts'
@@ -19,9 +20,9 @@ import { LogStream, type StreamStart } from '../../streams/log-stream.ts'
 import { Streamed } from '../../streams/streamed.ts'
 
 const PAGE_ROWS = 100
-/** Reads for one page when a filter drops most rows. The page then says where to continue. */
-const READS_MAX = 4
-const FILTER_READ_ROWS = 2_500
+/** The entries that one page with a filter covers. The page then says where to continue. */
+const FILTERED_ROWS_MAX = 10_000
+const FILTERED_BYTES_MAX = 4 * READ_BYTES_MAX
 
 /** The time limit for one page of a search. Indexing a long log is slow, and pages let the client show progress. */
 const PAGE_MS = 1_000
@@ -47,7 +48,10 @@ export const handlers: HandlersOf<'log'> = {
     const from = query.tail === undefined ? (query.from ?? first) : Math.max(first, end - query.tail + 1)
     checkKept(node, from)
     const limit = query.limit ?? query.tail ?? PAGE_ROWS
-    const { rows, next } = await readRows(node, from, end, limit, query.type)
+    const { type } = query
+    const { rows, next } = await (type === undefined
+      ? readRows(node, from, end, limit)
+      : readType(node, from, end, limit, type))
     return { ...list(call, 'LogRowList', rows, consistency), page: { first, next, end } } satisfies LogPage
   },
 
@@ -95,27 +99,35 @@ export const handlers: HandlersOf<'log'> = {
   }
 }
 
-async function readRows(
-  node: LocalNode,
-  from: number,
-  end: number,
-  limit: number,
-  type: string | undefined
-): Promise<{ rows: LogRow[]; next: number }> {
+interface Rows {
+  readonly rows: LogRow[]
+  readonly next: number
+}
+
+async function readRows(node: LocalNode, from: number, end: number, limit: number): Promise<Rows> {
+  const stored = from > end ? [] : await node.readLog(index(from), Math.min(limit, end - from + 1))
+  return { rows: await mapInSlices(stored, row => rowWithOutcome(row, node.events)), next: from + stored.length }
+}
+
+/** Reads only the blocks that have the type, according to the search index. */
+async function readType(node: LocalNode, from: number, end: number, limit: number, type: string): Promise<Rows> {
+  const through = Math.min(end, from + FILTERED_ROWS_MAX - 1)
   const rows: LogRow[] = []
+  const bytes = { read: 0, kept: 0 }
+  const isFull = (): boolean => rows.length === limit || bytes.kept >= READ_BYTES_MAX
   let next = from
-  let bytes = 0
-  const reads = type === undefined ? 1 : READS_MAX
-  for (let read = 0; read < reads && next <= end && rows.length < limit; read++) {
-    const wanted = type === undefined ? limit : FILTER_READ_ROWS
-    for (const stored of await node.readLog(index(next), Math.min(wanted, end - next + 1))) {
-      if (rows.length === limit || bytes >= READ_BYTES_MAX) return { rows, next }
-      const row = rowWithOutcome(stored, node.events)
-      if (type === undefined || row.type === type) {
-        rows.push(row)
-        bytes += stored.bytes
-      }
+  while (next <= through && !isFull() && bytes.read < FILTERED_BYTES_MAX) {
+    next = await node.skipToType(type, next, through)
+    const count = Math.min(through, lastOfBlockWith(next)) - next + 1
+    const read = count > 0 ? await node.readLog(index(next), count) : []
+    if (read.length === 0) break
+    for (const stored of read) {
+      if (isFull()) break
       next = stored.index + 1
+      bytes.read += stored.bytes
+      if (typeOf(stored) !== type) continue
+      rows.push(rowWithOutcome(stored, node.events))
+      bytes.kept += stored.bytes
     }
   }
   return { rows, next }
@@ -202,7 +214,9 @@ function idsOf(node: LocalNode, object: string): readonly string[] {
   const { members, tombstones } = node.view()
   return [
     ...[...members, ...tombstones].filter(({ name }) => name === object),
-    ...[...node.control().resources.values()].filter(resource => isObject(resource, object))
+    ...resourcesNamed(node.control(), object.slice(object.indexOf('/') + 1)).filter(resource =>
+      isObject(resource, object)
+    )
   ].map(({ id }) => id)
 }
 
