@@ -16,6 +16,7 @@ const NAMED: ReadonlySet<string> = new Set([
 ])
 /** A pool has the tag too, but an application only borrows it. */
 const TAGGED: ReadonlySet<string> = new Set(['vm', 'network', 'route', 'hivemind-shadow'])
+export const APPLICATION_KINDS: readonly string[] = [...NAMED, ...TAGGED]
 
 /** @returns undefined for a resource of no application */
 export function applicationOf({ kind, name, tags }: Row): string | undefined {

@@ -174,7 +174,7 @@ const guest: Rule = ({ name, definition, tags }, find) => {
   return [...ofAnyGuest, ...peers, ...links(service, 'part', '', isSpare ? [] : [object])]
 }
 
-const user: Rule = ({ name, definition }) => {
+function user({ name, definition }: Row): ReturnType<Rule> {
   const object = `user/${name}`
   const suspended = textAt(definition, 'suspended')
   return [
@@ -209,13 +209,19 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
   ['hivemind-deployer hivemind-app', application],
   ['nginx route', route],
   ['placement vm', guest],
-  ['accounts user', user],
   ['fleet pool', pool],
   ['fleet machine', machine],
   ['floating-ip address', address]
 ])
 
-/** The dependencies and halts that follow from resources. @param roleOf - gives the role that has defined a kind */
+/** Whether `dependenciesOf` reads the resources of a kind. */
+export const linksObjects = (role: string, kind: string): boolean => RULES.has(`${role} ${kind}`)
+
+/** What a resource says only about itself. A cluster has many users, so this is found when it is needed. */
+export const ownDependenciesOf = (row: Row & { readonly kind: string }, role: string): ReturnType<Rule> =>
+  role === 'accounts' && row.kind === 'user' ? user(row) : []
+
+/** All other dependencies and halts. @param roleOf - gives the role that has defined a kind */
 export function dependenciesOf(
   rows: ReadonlyArray<Row & { readonly kind: string }>,
   roleOf: (kind: string) => string,

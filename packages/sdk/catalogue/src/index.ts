@@ -9,7 +9,7 @@ import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { DeclaredProblem, ShippedRole } from './shipped-role.ts'
 
 export { applicationDeed, type Deed } from './application-deeds.ts'
-export { applicationOf } from './applications.ts'
+export { APPLICATION_KINDS, applicationOf } from './applications.ts'
 export { isDrainPause, mayFollowPause } from './drain-pauses.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
 export { OUTAGES, outageLines } from './outages.ts'

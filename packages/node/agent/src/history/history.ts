@@ -12,7 +12,12 @@ import { nameKey, type ObjectEntries } from './object-index.ts'
 
 /** The part of a node from which its history is read. `LocalNode` describes each member. */
 export interface HistorySource {
-  control(): Readonly<Pick<Control, 'resources' | 'members' | 'kinds' | 'roles' | 'secrets' | 'jobs'>>
+  control(): Readonly<
+    Pick<
+      Control,
+      'resources' | 'keys' | 'idsByKind' | 'changedResources' | 'members' | 'kinds' | 'roles' | 'secrets' | 'jobs'
+    >
+  >
   view(): NodeView
   readLog(from: Index, limit: number): Promise<readonly LogRow[]>
   firstIndex(): Index

@@ -84,6 +84,7 @@ export type Applied = Readonly<
     | 'voters'
     | 'ledger'
     | 'pending'
+    | 'changedResources'
     | 'jobs'
     | 'secrets'
     | 'secretKeys'

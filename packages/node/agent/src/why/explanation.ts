@@ -1,7 +1,8 @@
 /** The whole answer about one object: what is wrong now, the changes that led there, and what was wrong before. */
 import type { Cause, EndedProblem, Explanation } from '@hivemind/api'
 import { authorOf, type Entry, type History } from '../history/history.ts'
-import { type DependencyGraph, objectOf, subjectOf } from '../monitoring/causes/graph.ts'
+import { objectOf } from '../monitoring/causes/definitions.ts'
+import { type DependencyGraph, subjectOf } from '../monitoring/causes/graph.ts'
 import { type Diagnosis, diagnose, type Suspect } from '../monitoring/causes/ranking.ts'
 import { timeText } from '../os/time.ts'
 import { type Clock, storiesFrom, storiesOf } from './stories.ts'

@@ -1,9 +1,10 @@
 /** Finds the objects that a text names, those that exist and those that are gone. */
 import type { NodeId } from '@hivemind/base'
 import { enableCommandOf } from '@hivemind/catalogue'
-import { keysOf, type Resource } from '@hivemind/control'
+import { type JournalPosition, resourcesNamed, resourcesSince } from '@hivemind/control'
 import { authorOf, type Entry, type History, resourceOf, withoutConflicts } from '../history/history.ts'
-import { type DependencyGraph, objectOf, partsOf } from '../monitoring/causes/graph.ts'
+import { objectOf, partsOf } from '../monitoring/causes/definitions.ts'
+import { type DependencyGraph, isNamed } from '../monitoring/causes/graph.ts'
 
 const SUBJECTS_MAX = 10
 /** The latest entries of an object, among which its stories are chosen. */
@@ -28,7 +29,7 @@ export interface Subject {
   readonly isSuperseded?: boolean
 }
 
-/** @param mentioned - objects that the log may not know, such as services and those of problems */
+/** @param mentioned - objects that neither the log nor the graph may know, such as those of ended problems */
 export async function findSubjects(
   text: string,
   history: History,
@@ -39,7 +40,7 @@ export async function findSubjects(
     ...one,
     isSuperseded: !one.exists && graph.keyOf(objectOf(one)) !== objectOf(one)
   }))
-  const named = mentioned.filter(object => object.includes('/') && (object === text || partsOf(object).name === text))
+  const named = [...graph.mentioned(text), ...mentioned.filter(object => isNamed(object, text))]
   const guessed = hasNamedKind(text) ? [text] : NAMED_KINDS.map(kind => `${kind}/${text}`)
   const others = [...new Set([...named, ...guessed])].filter(object => !logged.some(one => objectOf(one) === object))
   const found = await Promise.all(
@@ -101,11 +102,11 @@ async function findResources(
   isWanted: (kind: string) => boolean,
   history: History
 ): Promise<readonly Subject[]> {
-  const present = [...history.node.control().resources.values()]
-  const named = present.filter(one => one.name === name || one.id === name)
+  const control = history.node.control()
+  const named = [...resourcesNamed(control, name), ...(control.resources.has(name) ? [{ id: name }] : [])]
   const ids = [...named.map(({ id }) => id), ...naming.map(resourceOf).filter(id => id !== '')]
   // The text may also be a unique key of a resource, such as its address, or the ID of a removed resource.
-  const others = ids.length > 0 ? [] : [...present.filter(one => hasKey(one, name)).map(({ id }) => id), name]
+  const others = ids.length > 0 ? [] : [...holdersOfKey(control, name), name]
   const found = new Map<string, Subject>()
   for (const id of new Set([...ids, ...others])) {
     const { kind, name: last } = await history.resource(id)
@@ -116,9 +117,21 @@ async function findResources(
   return [...found.values()]
 }
 
-const hasKey = (resource: Resource, value: string): boolean =>
-  resource.keys.length + (resource.claims?.length ?? 0) > 0 &&
-  keysOf(resource).some(key => key === value || key.slice(key.indexOf('-') + 1) === value)
+/** The prefixes, such as `ip-`, that the keys of resources have had, by the table of resources. */
+const knownPrefixes = new WeakMap<object, JournalPosition & { readonly prefixes: Set<string> }>()
+
+/** @returns the IDs of the resources that hold a key, with or without its prefix */
+function holdersOfKey(control: ReturnType<History['node']['control']>, value: string): readonly string[] {
+  const { resources, keys, changedResources: journal } = control
+  const known = knownPrefixes.get(resources) ?? null
+  const prefixes = known?.prefixes ?? new Set([''])
+  for (const id of resourcesSince(control, known)) {
+    const { keys: own = [], claims = [] } = resources.get(id) ?? {}
+    for (const key of [...own, ...claims]) prefixes.add(key.slice(0, key.indexOf('-') + 1))
+  }
+  knownPrefixes.set(resources, { journal, count: journal.count, prefixes })
+  return [...prefixes].map(prefix => keys.get(prefix + value)?.resource ?? '').filter(id => resources.has(id))
+}
 
 /** @returns null if its creation was refused */
 async function resourceSubject(

@@ -1,5 +1,5 @@
 /** Problems are listed under their causes. A mute covers the problem that its author saw, and a drain an absence. */
-import { MUTE_KIND, type Resource, recordChange } from '@hivemind/control'
+import { MUTE_KIND, type Resource, recordChange, start } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
 import { candidatesOf } from '../../src/monitoring/causes/candidates.ts'
@@ -32,11 +32,11 @@ const ROW = {
 }
 const STORED = mutesIn([ROW])
 /** A cluster without resources, so that problems have only the dependencies that they state. */
-const EMPTY = { resources: new Map(), kinds: new Map(), members: new Map(), roles: new Map(), secrets: new Map() }
+const EMPTY = start()
 
 function listed(reported: readonly ClusterProblem[], mutes: readonly StoredMute[], drains: Drains, now: number) {
   const problems = reported.map(one => withTraits(EMPTY, one))
-  const graph = new DependencyGraph(EMPTY as never, { problems, registrations: null, silent: null })
+  const graph = new DependencyGraph(EMPTY, { problems, registrations: null, silent: null })
   return withCausesAndMutes(problems, candidatesOf(problems, graph), mutes, drains, now)
 }
 const mutedAt = (problems: readonly ClusterProblem[], now: number) => listed(problems, STORED, new Map(), now)

@@ -3,6 +3,7 @@ import type { ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
 import { ScopedView } from '../../src/http/auth/scoped-view.ts'
 import { CandidateCache } from '../../src/monitoring/causes/candidate-cache.ts'
+import { Definitions } from '../../src/monitoring/causes/definitions.ts'
 import { DrainErrors } from '../../src/monitoring/causes/drain-errors.ts'
 import { withCausesAndMutes } from '../../src/monitoring/mutes.ts'
 import { belowOutage } from '../../src/roles/role-reports.ts'
@@ -389,6 +390,31 @@ t.test('causes are searched again only when the problems or the resources have c
   t.same([countWith(critical('vm/cache')), countWith(critical('vm/web'))], [0, 1])
   cluster.remove('vm/web')
   t.equal(countWith(critical('vm/web')), 0)
+})
+
+t.test('why reads no unrelated resource, also after a change of one', async t => {
+  const cluster = await shop(t)
+  cluster.create('shelf/left', { keys: ['code-7'] })
+  await cluster.explain('7')
+  const { resources } = cluster.control
+  const definitions = Definitions.of(cluster.control)
+  cluster.create('shelf/right', { keys: ['label-8'] })
+  const scans = [t.capture(resources, 'values', resources.values), t.capture(resources, 'keys', resources.keys)]
+  for (const [text, object] of Object.entries({ 8: 'shelf/right', left: 'shelf/left', 'shop-web': 'service/shop-web' }))
+    t.equal((await cluster.explain(text))[0]?.object, object)
+  t.ok(scans.every(calls => calls().length === 0))
+  t.equal(Definitions.of(cluster.control), definitions)
+})
+
+t.test('the dependencies follow a change of a resource that their rules have looked up', async t => {
+  const cluster = await shop(t)
+  const needs = () =>
+    Definitions.of(cluster.control)
+      .about('app/shop/cache')
+      .flatMap(one => ('on' in one ? one.on : []))
+  t.notOk(needs().includes('app/shop/db'))
+  cluster.change('hivemind-revision/shop.cache.1', { definition: { spec: { dependsOn: [{ service: 'db' }] } } })
+  t.ok(needs().includes('app/shop/db'))
 })
 
 const pauseOf = (service: string): ClusterProblem =>

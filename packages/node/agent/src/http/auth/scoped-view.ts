@@ -3,11 +3,13 @@
  * and do not filter finished ones, so that no count, order or suggestion tells of anything else.
  */
 import { coversApp, hivemind, remedyText, step, type TokenScope } from '@hivemind/base'
-import { applicationOf, SHIPPED_ROLES } from '@hivemind/catalogue'
+import { APPLICATION_KINDS, applicationOf, SHIPPED_ROLES } from '@hivemind/catalogue'
+import { resourcesOfKind } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { type Entry, History, type HistorySource, resourceOf } from '../../history/history.ts'
 import { candidatesOf } from '../../monitoring/causes/candidates.ts'
-import { type Definitions, DependencyGraph, definitionsOf, type Observations } from '../../monitoring/causes/graph.ts'
+import { Definitions } from '../../monitoring/causes/definitions.ts'
+import { DependencyGraph, type Observations } from '../../monitoring/causes/graph.ts'
 import { withBestLinks, withStatedLinks } from '../../monitoring/causes/links.ts'
 import type { EndedEpisode } from '../../monitoring/problem-history.ts'
 import type { Applied } from '../../status/local-node.ts'
@@ -26,16 +28,18 @@ export class ScopedView {
   readonly #definitions: Definitions
 
   constructor(scope: TokenScope, control: Applied) {
-    const own = [...control.resources.values()].filter(one => coversApp(scope, applicationOf(one)))
+    const own = APPLICATION_KINDS.flatMap(kind => resourcesOfKind(control, kind)).filter(one =>
+      coversApp(scope, applicationOf(one))
+    )
     this.control = { ...control, resources: new Map(own.map(one => [one.id, one])), secrets: new Map() }
     this.#scope = scope
-    this.#definitions = definitionsOf(this.control)
+    this.#definitions = Definitions.of(this.control)
   }
 
   /** @param object - as problems name it, such as `app/shop/web` */
   readonly has = (object: string): boolean =>
-    this.#definitions.resources.has(object) ||
-    this.#definitions.stated.has(object) ||
+    this.#definitions.resource(object) !== undefined ||
+    this.#definitions.linked.has(object) ||
     coversApp(this.#scope, /^app\/([^/]+)/.exec(object)?.[1])
 
   /** Their causes are found again, because the best one in the cluster may be outside this view. */
@@ -47,7 +51,7 @@ export class ScopedView {
 
   graph({ problems, registrations }: Omit<Observations, 'silent'>): DependencyGraph {
     const seen = { problems: this.#visible(problems), registrations, silent: null }
-    return new DependencyGraph(this.control, seen, { isVisible: this.has, definitions: this.#definitions })
+    return new DependencyGraph(this.control, seen, { isVisible: this.has })
   }
 
   #visible(all: readonly ClusterProblem[]): readonly ClusterProblem[] {
@@ -62,9 +66,10 @@ export class ScopedView {
 
   /** A route may have belonged to another application before, so what ended before its creation is left out. */
   ended(all: readonly EndedEpisode[]): readonly EndedEpisode[] {
-    const { resources } = this.#definitions
     return all
-      .filter(({ object, endedAt }) => this.has(object) && endedAt >= (resources.get(object)?.createdAt ?? 0))
+      .filter(
+        ({ object, endedAt }) => this.has(object) && endedAt >= (this.#definitions.resource(object)?.createdAt ?? 0)
+      )
       .map(one => (isWithheld(one.role) ? { ...one, cause: WITHHELD.cause } : one))
   }
 

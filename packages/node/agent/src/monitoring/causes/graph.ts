@@ -5,13 +5,14 @@
 import type { Cause } from '@hivemind/api'
 import { hivemind, remedyText, type Step, step } from '@hivemind/base'
 import { roleToEnable } from '@hivemind/catalogue'
-import { type Dependency, dependenciesOf, type Halt } from '@hivemind/catalogue/dependencies'
-import { type Control, holdersOf, type Member, type Resource, runsOn } from '@hivemind/control'
+import type { Dependency } from '@hivemind/catalogue/dependencies'
+import { type Control, holdersOf, type Member, runsOn } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import type { Registration } from '../targets.ts'
+import { type DefiningTables, Definitions, objectOf, partsOf, wantedIn } from './definitions.ts'
 
 /** The parts of the applied state that the graph reads. */
-type Tables = Readonly<Pick<Control, 'resources' | 'kinds' | 'members' | 'roles' | 'grants' | 'secrets' | 'failures'>>
+type Tables = DefiningTables & Readonly<Pick<Control, 'members' | 'roles' | 'grants' | 'secrets' | 'failures'>>
 
 export interface Observations {
   readonly problems: readonly ClusterProblem[]
@@ -26,15 +27,6 @@ type Reported = 'since' | 'nodes' | 'nodeCount'
 /** A problem, or a state that explains one. */
 export type Fault = Omit<Cause, Reported | 'path'> &
   Partial<Pick<ClusterProblem, Reported | 'role' | 'impact' | 'adminOnly' | 'dependsOn'>>
-
-/** An object as problems name it. */
-export const objectOf = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>
-  `${kind.replace(/^hivemind-/, '')}/${name}`
-
-export function partsOf(object: string): Pick<Resource, 'kind' | 'name'> {
-  const [kind = '', ...rest] = object.split('/')
-  return { kind, name: rest.join('/') }
-}
 
 const link = (object: string, on: string): Dependency => ({
   object,
@@ -54,37 +46,24 @@ export const wholeOf = (object: string): string => object.split('/', 2).join('/'
 /** A consumer, as in `role/ledger/orders`, has no place of its own in the graph, and counts as its role. */
 export const subjectOf = (object: string): string => (object.startsWith('role/') ? wholeOf(object) : object)
 
+/** @param text - a name, or an object */
+export const isNamed = (object: string, text: string): boolean =>
+  object.endsWith(text) && object.includes('/') && (object === text || partsOf(object).name === text)
+
 export const isTunnel = (object: string): boolean => object.startsWith('tunnel/')
 
 export const endsOf = (tunnel: string): readonly string[] => tunnel.split('/').slice(1)
-
-/** The part of the graph that follows from resources alone, by object. */
-export interface Definitions {
-  readonly resources: ReadonlyMap<string, Resource>
-  readonly stated: ReadonlyMap<string, ReadonlyArray<Dependency | Halt>>
-}
-
-export function definitionsOf(control: Pick<Tables, 'resources' | 'kinds'>): Definitions {
-  const all = [...control.resources.values()]
-  const resources = new Map(all.map(one => [objectOf(one), one]))
-  const stated = dependenciesOf(
-    all,
-    kind => control.kinds.get(kind)?.role ?? '',
-    object => resources.get(object)
-  )
-  return { resources, stated: Map.groupBy(stated, ({ object }) => object) }
-}
 
 /**
  * The dependencies that problems report in `dependsOn`, and those of the named objects on their parts. A problem may
  * name a whole object although it needs only one part of it. So a pair that the definitions call `related` keeps that
  * weaker type, and a part that they do not know is only `shared`.
  */
-function reportedLinks(problems: readonly ClusterProblem[], { stated }: Definitions): Dependency[] {
+function reportedLinks(problems: readonly ClusterProblem[], definitions: Definitions): Dependency[] {
   const named = new Set(problems.flatMap(({ dependsOn = [] }) => dependsOn))
   const related = new Set(
     [...named]
-      .flatMap(object => stated.get(object) ?? [])
+      .flatMap(object => definitions.about(object))
       .flatMap(one => ('on' in one && one.type === 'related' ? `${one.on} ${one.object}` : []))
   )
   return problems.flatMap(({ object, dependsOn = [] }) => [
@@ -114,17 +93,14 @@ const advice = (...steps: readonly Step[]): Pick<Fault, 'remedy' | 'steps'> => (
 interface GraphOptions {
   /** The graph mentions no other object, and leads to none. */
   readonly isVisible?: (object: string) => boolean
-  /** Those of the given state, if the caller has them already. */
-  readonly definitions?: Definitions
 }
 
 export class DependencyGraph {
   readonly #control: Tables
   readonly #seen: Observations
-  readonly #resources: ReadonlyMap<string, Resource>
   readonly #members: ReadonlyMap<string, Member>
   readonly #problems: ReadonlyMap<string, readonly ClusterProblem[]>
-  readonly #defined: Definitions['stated']
+  readonly #definitions: Definitions
   readonly #observed: ReadonlyMap<string, readonly Dependency[]>
   readonly #isVisible: (object: string) => boolean
   /** Many walks pass through the same objects, so what they find there is kept. */
@@ -132,15 +108,14 @@ export class DependencyGraph {
   /** The pairs of a network and a node that has a guest in it. Only a broken tunnel needs them. */
   #attached: ReadonlySet<string> | undefined
 
-  constructor(control: Tables, seen: Observations, options: GraphOptions = {}) {
-    const { isVisible = () => true, definitions = definitionsOf(control) } = options
+  constructor(control: Tables, seen: Observations, { isVisible = () => true }: GraphOptions = {}) {
+    const definitions = Definitions.of(control)
     this.#control = control
     this.#seen = seen
     this.#isVisible = isVisible
-    this.#resources = definitions.resources
     this.#members = new Map([...control.members.values()].map(one => [`node/${one.name}`, one]))
     this.#problems = Map.groupBy(seen.problems, ({ object }) => subjectOf(object))
-    this.#defined = definitions.stated
+    this.#definitions = definitions
     this.#observed = Map.groupBy(
       [
         ...reportedLinks(seen.problems, definitions),
@@ -152,19 +127,22 @@ export class DependencyGraph {
     )
   }
 
-  /** Objects that have a problem or a dependency, and the services and secrets that something asks for. */
-  mentioned(): readonly string[] {
-    const wanted = [...this.#defined.values(), ...this.#observed.values()]
-      .flat()
-      .flatMap(one => ('on' in one && /^(service|secret)\//.test(one.on) ? one.on : []))
-    return [...this.#problems.keys(), ...this.#defined.keys(), ...this.#observed.keys(), ...wanted].filter(
-      this.#isVisible
-    )
+  /**
+   * The objects with a name that have a problem or a link, and the services and secrets that something asks for.
+   *
+   * @param text - a name, or an object
+   */
+  mentioned(text: string): readonly string[] {
+    const { linked, wanted } = this.#definitions
+    const observed = this.#observed
+    return [this.#problems.keys(), linked.keys(), observed.keys(), wanted, wantedIn([...observed.values()].flat())]
+      .flatMap(objects => [...Iterator.from(objects).filter(object => isNamed(object, text))])
+      .filter(this.#isVisible)
   }
 
   /** The key under which the object index has the entries about an object. */
   keyOf(object: string): string {
-    return (this.#resources.get(object) ?? this.#members.get(object))?.id ?? object
+    return (this.#definitions.resource(object) ?? this.#members.get(object))?.id ?? object
   }
 
   get nodeCount(): number {
@@ -174,9 +152,9 @@ export class DependencyGraph {
   /** @param network - as an object, such as `network/shop.default` */
   hasGuestOn(network: string, node: string): boolean {
     this.#attached ??= new Set(
-      [...this.#resources].flatMap(([object, { parent }]) => {
-        const home = this.#control.members.get(parent as Member['id'])
-        return (this.#defined.get(object) ?? []).flatMap(one =>
+      [...this.#definitions.linked].flatMap(([object, stated]) => {
+        const home = this.#control.members.get(this.#definitions.resource(object)?.parent as Member['id'])
+        return stated.flatMap(one =>
           home !== undefined && 'on' in one && one.on.startsWith('network/') ? `${one.on} ${home.name}` : []
         )
       })
@@ -206,7 +184,8 @@ export class DependencyGraph {
     const { kind, name } = partsOf(object)
     const implied = kind === 'role' ? this.#ofRole(name, isAsked) : this.#ofResource(object)
     return [
-      ...(this.#defined.get(object) ?? [])
+      ...this.#definitions
+        .about(object)
         .filter(one => 'on' in one)
         .filter(({ onlyWith }) => onlyWith === undefined || this.#hasProblem(object, onlyWith)),
       ...(this.#observed.get(object) ?? []),
@@ -221,7 +200,8 @@ export class DependencyGraph {
     const problems = (this.#problems.get(object) ?? [])
       .map(problem => ({ ...problem, severity: problem.muted?.severity ?? problem.severity }))
       .filter(({ severity, impact }) => isAsked || severity !== 'info' || impact === 'outage')
-    const halts = (this.#defined.get(object) ?? [])
+    const halts = this.#definitions
+      .about(object)
       .filter(one => 'cause' in one)
       .slice(0, 1)
       .filter(({ listedAs }) => listedAs === undefined || !this.#hasProblem(object, listedAs))
@@ -239,7 +219,7 @@ export class DependencyGraph {
 
   #ofResource(object: string): readonly string[] {
     const { resources, members, kinds, roles } = this.#control
-    const resource = this.#resources.get(object)
+    const resource = this.#definitions.resource(object)
     if (resource === undefined) return []
     const parent = resources.get(resource.parent)
     const node = members.get(resource.parent as Member['id'])
@@ -283,7 +263,7 @@ export class DependencyGraph {
     }
     if (kind === 'secret' && !this.#control.secrets.has(name))
       return missing(`there is no secret ${name}`, step('Set it: ', hivemind`secret set ${name} --roles ROLE`))
-    const isKnown = this.#defined.has(object) || this.#observed.has(object) || this.#problems.has(object)
+    const isKnown = this.#definitions.linked.has(object) || this.#observed.has(object) || this.#problems.has(object)
     if (kind === 'service' && registrations !== null && !isKnown) {
       return missing(
         `no node has registered a service ${name}`,

@@ -49,7 +49,7 @@ export const handlers: HandlersOf<'why'> = {
         ? new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
         : own.graph({ problems, registrations })
     const ended = (own?.ended(past.ended) ?? past.ended).map(shownEnded)
-    const mentioned = [...graph.mentioned(), ...ended.map(one => subjectOf(one.object))]
+    const mentioned = ended.map(one => subjectOf(one.object))
     const find: Find = async text => await findSubjects(text, history, graph, mentioned)
     const subjects = (await find(subjectOf(object))).filter(({ kind }) => scope === undefined || !OF_CLUSTER.has(kind))
     if (subjects.length === 0 && scope !== undefined) throw outsideScope(object, scope)
@@ -145,6 +145,11 @@ function alike(name: string, { node }: History): readonly string[] {
   const isAlike = (other: string): boolean =>
     Math.abs(other.length - name.length) <= 2 &&
     (other.startsWith(name.slice(0, name.length / 2)) || other.endsWith(name.slice(name.length / 2)))
-  const names = [...members.values(), ...resources.values()].map(one => one.name)
-  return [...names, ...roles.keys(), ...secrets.keys()].filter(isAlike).slice(0, NAMES_MAX)
+  const names = [
+    members.values().map(one => one.name),
+    resources.values().map(one => one.name),
+    roles.keys(),
+    secrets.keys()
+  ]
+  return names.flatMap(some => some.filter(isAlike).take(NAMES_MAX).toArray()).slice(0, NAMES_MAX)
 }
