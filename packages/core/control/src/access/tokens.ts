@@ -7,6 +7,7 @@
 import { readEventTypes, readScope, type TokenScope } from '@hivemind/base'
 import type { EntryBodies, RoleWrite } from '../entries/envelope.ts'
 import { childrenOf } from '../indexes/child-index.ts'
+import { resourcesOfKind } from '../indexes/kind-index.ts'
 import { nameKey } from '../registry/unique-keys.ts'
 import type { Control, Resource } from '../state.ts'
 
@@ -71,11 +72,14 @@ function ownerOf(control: Registry, { definition: { owner }, createdIndex }: Res
 }
 
 /** All access tokens and logins. The provider for single sign-on is of their kind too, and has no owner. */
-export const allTokens = ({ resources }: Pick<Control, 'resources'>): readonly Resource[] =>
-  [...resources.values()].filter(({ kind, definition }) => kind === TOKEN_KIND && 'owner' in definition)
+export const allTokens = (control: Pick<Control, 'resources' | 'idsByKind'>): readonly Resource[] =>
+  resourcesOfKind(control, TOKEN_KIND).filter(({ definition }) => 'owner' in definition)
 
 /** The tokens and logins that end with a resource: those of a person, or the token itself. */
-export const tokensEndingWith = (control: Pick<Control, 'resources'>, resource: Resource): readonly Resource[] =>
+export const tokensEndingWith = (
+  control: Pick<Control, 'resources' | 'idsByKind'>,
+  resource: Resource
+): readonly Resource[] =>
   allTokens(control).filter(({ id, definition }) =>
     resource.kind === PERSON_KIND ? definition['owner'] === resource.name : id === resource.id
   )

@@ -2,19 +2,21 @@
  * What a revoked token or a removed person has left in use. Only the admin knows whether a token has leaked or is
  * merely replaced, so this is a list with commands, and neither a problem nor an automatic removal.
  */
-import type { Client, Resource } from '@hivemind/api'
+import type { Client, Reply, Resource } from '@hivemind/api'
 import { isActor, SETUP_TOKEN_PREFIX } from '@hivemind/api/internal'
 import { HivemindError, readScope } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import type { Leftover, RevokedActor } from '@hivemind/command/clients'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
+import { lacksField, writtenAtOlderAgent } from '../previous.ts'
 
 /** A person or an access token, as it was before its removal. */
 type Subject = Pick<Resource, 'kind' | 'name' | 'definition'>
 
 /** The kinds of the core that give access or run code. */
 const REMOVALS = { 'access-token': 'access-token revoke', person: 'person remove', process: 'process remove' } as const
-const PARALLEL_READS = 32
+/** The entries that one search takes. */
+const INDEXES_MAX = 500
 
 function actorOf({ kind, name, definition: { owner } }: Subject): string {
   if (kind === 'person') return `person:${name}`
@@ -27,12 +29,19 @@ function enteredBy({ definition }: Subject): readonly string[] {
   return definition['permission'] === 'admin' ? ['*'] : []
 }
 
-/** @returns empty if the log no longer has the entry */
-async function authorAt(client: Client, index: number): Promise<string> {
+/** @returns those of the entries that the log still has, and that the actor wrote */
+async function writtenBy(client: Client, actor: string, indexes: readonly number[]): Promise<readonly number[]> {
+  const written: number[] = []
+  const query = { actor, indexes: indexes.join(), limit: indexes.length, preview: 'true' } as const
   try {
-    return (await client.call('log-show', { params: { index } })).item.actor ?? ''
+    for (let through: number | null = Math.max(...indexes); through !== null;) {
+      const { items, page }: Reply<'log-search'> = await client.call('log-search', { query: { ...query, through } })
+      written.push(...items.map(({ index }) => index))
+      through = page.next
+    }
+    return written
   } catch (error) {
-    if (error instanceof HivemindError && ['HIVE_LOG_COMPACTED', 'HIVE_NOT_FOUND'].includes(error.code)) return ''
+    if (lacksField(error)) return await writtenAtOlderAgent(client, actor, indexes)
     throw error
   }
 }
@@ -43,12 +52,11 @@ function revokedActor(client: Client, subject: Subject): RevokedActor {
     actor,
     entered: enteredBy(subject),
     async wrote(items, indexOf) {
-      const authors: string[] = []
-      while (authors.length < items.length) {
-        const batch = items.slice(authors.length, authors.length + PARALLEL_READS)
-        authors.push(...(await Promise.all(batch.map(async item => await authorAt(client, indexOf(item))))))
-      }
-      return items.filter((_, at) => isActor(authors[at] ?? '', actor))
+      const indexes = items.map(indexOf).filter(index => index > 0)
+      const written = new Set<number>()
+      for (let at = 0; at < indexes.length; at += INDEXES_MAX)
+        for (const index of await writtenBy(client, actor, indexes.slice(at, at + INDEXES_MAX))) written.add(index)
+      return items.filter(item => written.has(indexOf(item)))
     }
   }
 }

@@ -56,6 +56,16 @@ const answers: Answers = {
       { ...job, name: 'other', actor: 'token:ci-2@a' }
     ]
   }),
+  'log-search'({ query }) {
+    const isFound = query['actor'] === 'token:ci' && String(query['indexes']).split(',').includes(String(OWN))
+    // The first page ends before the match.
+    if (Number(query['through']) > OWN) return { items: [], page: { next: OWN, ids: '' } }
+    return { items: isFound ? [row(OWN)] : [], page: { next: null, ids: '' } }
+  }
+}
+const olderAnswers: Answers = {
+  ...answers,
+  'log-search': () => ({ problem: problem({ code: 'HIVE_API_BAD_REQUEST', status: 400, retry: 'no' }) }),
   'log-show'({ params }) {
     const index = Number(params['index'])
     if (index === COMPACTED) return { problem: problem({ code: 'HIVE_LOG_COMPACTED', status: 410, retry: 'no' }) }
@@ -63,17 +73,24 @@ const answers: Answers = {
   }
 }
 
-t.test('a revocation lists what the token has created or changed last, and nothing of others', async t => {
-  const { out } = await withAgent(t, answers, ['access-token', 'revoke', 'ci', '-o', 'json'])
-  t.strictSame(
-    JSON.parse(out).item.leftovers.map(({ command }: { command: string }) => command),
-    [
-      'hivemind access-token revoke spare',
-      'hivemind person remove added',
-      'hivemind person remove promoted',
-      'hivemind process remove b.server-1',
-      'hivemind join-token revoke t1',
-      'hivemind cron remove nightly'
-    ]
-  )
-})
+for (const [agent, given] of Object.entries({ 'this release': answers, '0.1.8': olderAnswers })) {
+  t.test(`a revocation lists what the token has created or changed last, at an agent of ${agent}`, async t => {
+    const { out, asked } = await withAgent(t, given, ['access-token', 'revoke', 'ci', '-o', 'json'])
+    t.strictSame(
+      JSON.parse(out).item.leftovers.map(({ command }: { command: string }) => command),
+      [
+        'hivemind access-token revoke spare',
+        'hivemind person remove added',
+        'hivemind person remove promoted',
+        'hivemind process remove b.server-1',
+        'hivemind join-token revoke t1',
+        'hivemind cron remove nightly'
+      ]
+    )
+    t.equal(
+      asked.some(({ route }) => route === 'log-show'),
+      given === olderAnswers,
+      'single entries are read'
+    )
+  })
+}

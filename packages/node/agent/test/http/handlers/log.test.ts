@@ -166,3 +166,38 @@ t.test('without a quorum stale reads and exports still work', async t => {
     Array.from({ length: 10 }, (_, at) => at + 11)
   )
 })
+
+t.test('a search among given entries reads only these, and neighbours together', async t => {
+  const node = filled(40)
+  const { client } = await startServer(t, { node })
+  const reads = t.capture(node, 'readLog', node.readLog)
+  const { actor } = await client.log.show(5)
+  const search = async (query: object) => {
+    const { items, page } = await client.call('log-search', { query: { indexes: '5,30,6,7,99,6', ...query } })
+    return [items.map(row => row.index), page.next]
+  }
+  reads()
+  t.strictSame(await search({ actor: 'nobody' }), [[], null])
+  t.strictSame(
+    reads().map(({ args }) => args),
+    [
+      [30, 1],
+      [5, 3]
+    ]
+  )
+  t.strictSame(await search({ actor }), [[30, 7, 6, 5], null])
+  t.strictSame(await search({ actor, limit: 2, through: 29 }), [[7, 6], 5])
+  await t.rejects(search({ object: 'x' }), { code: 'HIVE_API_BAD_REQUEST' })
+})
+
+t.test('a filter by type reads nothing that the index rules out', async t => {
+  const node = filled(40)
+  node.skipToType = async (_type, from) => Math.max(from, 36)
+  const reads = t.capture(node, 'readLog', node.readLog)
+  const { items, page } = await (await startServer(t, { node })).client.log.read({ type: 'third' })
+  t.strictSame([items.map(row => row.index), page.next], [[36, 39], 41])
+  t.strictSame(
+    reads().map(({ args }) => args),
+    [[36, 5]]
+  )
+})

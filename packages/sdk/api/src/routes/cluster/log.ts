@@ -215,6 +215,13 @@ export const routes = {
       event: eventType.or(z.literal('*')).optional().meta({ description: 'Only events of this type, or * for all.' }),
       preview: z.enum(['true', 'false']).optional().meta({ description: 'Return `preview`, and a null `payload`.' }),
       ids: z.string().max(4_096).optional().meta({ description: '`page.ids` of the previous page.' }),
+      indexes: z
+        .string()
+        .regex(/^[1-9]\d{0,14}(,[1-9]\d{0,14}){0,499}$/)
+        .optional()
+        .meta({
+          description: 'Search only these entries, at most 500, separated by commas. Not with `object` or `event`.'
+        }),
       from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The lowest index.' }),
       through: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The highest index.' }),
       limit: queryNumber(1, 1_000).optional().meta({ description: 'Maximum number of entries, 100 by default.' })

@@ -1,20 +1,20 @@
 /** The handlers for the replicated log: append events, and read, follow and search its entries. */
 
 import type { Consistency, LogPage, LogRow } from '@hivemind/api'
-import { API_VERSION, errorOf, isObject } from '@hivemind/api/internal'
+import { API_VERSION, errorOf, isActor, isObject } from '@hivemind/api/internal'
 import { HivemindError, type Index, index } from '@hivemind/base'
 import { resourcesNamed } from '@hivemind/control'
 import { rowOf, rowWithOutcome, typeOf } from '../../../history/log-rows.ts'
 import { readPosition } from '../../../history/position.ts'
 import { READ_BYTES_MAX } from '../../../history/row-reader.ts'
-import { lastOfBlockWith, type Matches } from '../../../history/search-index.ts'
+import { lastOfBlockWith, type Matches, type Search } from '../../../history/search-index.ts'
 import { mapInSlices } from '../../../os/slices.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { metaOf } from '../../../status/status.ts'
 import { PRODUCER_META } from '../../auth/producers.ts'
 import { appendEvents } from '../../call/appends/event-appends.ts'
 import { type AnyCall, accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
-import { catchUp } from '../../call/write-commands.ts'
+import { catchUp, waitForApplied } from '../../call/write-commands.ts'
 import { CHUNK } from '../../streams/log-pages.ts'
 import { LogStream, type StreamStart } from '../../streams/log-stream.ts'
 import { Streamed } from '../../streams/streamed.ts'
@@ -68,13 +68,15 @@ export const handlers: HandlersOf<'log'> = {
 
   async 'log-search'(call) {
     const { node, deadlineMs, query } = call
+    const indexes = await indexesIn(call)
     const end = node.readableIndex()
     const { actor = '', object = '', event = '', from = 1, through = end, limit = 100 } = query
     const present = idsOf(node, object)
     const ids = new Set([...present, ...(query.ids?.split(',').filter(id => id !== '') ?? [])])
     const lateMs = performance.now() + Math.min(PAGE_MS, deadlineMs / 4)
     const isLate = (): boolean => performance.now() > lateMs
-    const { found, next } = await node.searchLog({ actor, object, event, ids, from, through, end, limit, isLate })
+    const search = { actor, object, event, ids, from, through, end, limit, isLate }
+    const { found, next } = await (indexes === null ? node.searchLog(search) : findAmong(node, indexes, search))
     const form: PageForm =
       query.preview === 'true'
         ? { isPreview: true, isFull: bytes => bytes >= READ_BYTES_MAX && isLate() }
@@ -131,6 +133,38 @@ async function readType(node: LocalNode, from: number, end: number, limit: numbe
     }
   }
   return { rows, next }
+}
+
+/** @returns the latest first. They may come from the state, which can be ahead of the disk, so this waits for them */
+async function indexesIn(call: Call<'log-search'>): Promise<readonly number[] | null> {
+  const { indexes: text, object = '', event = '' } = call.query
+  if (text === undefined) return null
+  if (object !== '' || event !== '')
+    throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'indexes cannot be used with object or event'))
+  await waitForApplied(call, call.node.clusterStatus().appliedIndex)
+  return [...new Set(text.split(',').map(Number))].sort((one, other) => other - one)
+}
+
+/** Search some entries by their actor. Neighbours are read together. */
+async function findAmong(node: LocalNode, indexes: readonly number[], search: Search): Promise<Matches> {
+  const { actor, from, through, end, limit, isLate } = search
+  const wanted = indexes.filter(at => at >= Math.max(from, node.firstIndex()) && at <= Math.min(through, end))
+  const found: Array<Matches['found'][number]> = []
+  const actors = new Map<number, string | undefined>()
+  for (const [nth, at] of wanted.entries()) {
+    if (found.length === limit || (nth > 0 && isLate())) return { found, next: at }
+    let next = at
+    if (!actors.has(at)) while (wanted[nth + at - next + 1] === next - 1) next--
+    while (!actors.has(at)) {
+      const rows = await node.readLog(index(next), at - next + 1)
+      if (rows.length === 0) throw new Error(`the log ends before entry ${next}, although ${end} was applied`)
+      for (const row of rows) actors.set(row.index, row.envelope?.actor)
+      next += rows.length
+    }
+    const own = actors.get(at)
+    if (own !== undefined && isActor(own, actor)) found.push({ index: index(at), resource: null })
+  }
+  return { found, next: null }
 }
 
 interface PageForm {
