@@ -44,6 +44,7 @@ export function start(): Control {
     children: new Map(),
     idsByKind: new Map(),
     changedResources: createJournal(),
+    taskTablesVersion: 0,
     spellings: new Map(),
     definitionBytes: 0,
     epochs: [],

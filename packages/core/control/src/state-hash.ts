@@ -3,8 +3,8 @@
  *
  * Pure. The hash is the sum of the fingerprints of all records, so each change updates it in O(1). Not included are the
  * applied index and term, which are compared separately, and everything that is derived: `names`, `pending`,
- * `children`, `idsByKind`, `spellings`, `changedResources`, `definitionBytes`, `answerCount`, and the order and last
- * index of sessions.
+ * `children`, `idsByKind`, `spellings`, `changedResources`, `taskTablesVersion`, `definitionBytes`, `answerCount`, and
+ * the order and last index of sessions.
  */
 import {
   exclude,
@@ -48,6 +48,9 @@ export const TABLES = [
 export type Table = (typeof TABLES)[number]
 type RecordOf<Name extends Table> = Control[Name] extends Map<infer _Key, infer Value> ? Value : never
 
+/** As in `TaskTables`. `pending` changes only together with one of them. */
+const TASK_TABLES: ReadonlySet<Table> = new Set(['tasks', 'ledger', 'roles', 'grants', 'members', 'failures'])
+
 /** Insert a record at the end of its table, and remove the one with the same key. */
 export function put<Name extends Table>(control: Control, table: Name, key: string, record: RecordOf<Name>): void {
   const rows = control[table] as unknown as Map<string, RecordOf<Name>>
@@ -59,6 +62,7 @@ export function put<Name extends Table>(control: Control, table: Name, key: stri
     recordChange(control, key)
   }
   if (table === 'keys') addSpelling(control, key)
+  if (TASK_TABLES.has(table)) control.taskTablesVersion++
   include(control.hash, fingerprint([table, key, record]))
 }
 
@@ -70,6 +74,7 @@ export function drop(control: Control, table: Table, key: string): void {
   exclude(control.hash, fingerprint([table, key, found]))
   rows.delete(key)
   if (table === 'keys') removeSpelling(control, key)
+  if (TASK_TABLES.has(table)) control.taskTablesVersion++
   if (table !== 'resources') return
   removeChild(control, found as Resource)
   removeFromKind(control, found as Resource)

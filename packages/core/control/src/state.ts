@@ -388,6 +388,8 @@ export interface Control {
   readonly idsByKind: Map<string, Set<string>>
   /** Derived: which resources changed last (indexes/change-journal.ts). */
   readonly changedResources: ChangeJournal
+  /** Derived: rises with each change of the tables that decide who runs a task (tasks/queue-order.ts). */
+  taskTablesVersion: number
   /** Derived: claimed keys in another than the usual spelling, by the usual one (indexes/key-spelling.ts). */
   readonly spellings: Map<string, Set<string>>
   /** Derived: the size of all definitions together. */

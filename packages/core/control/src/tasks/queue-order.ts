@@ -64,9 +64,13 @@ export function taskAssignments(control: TaskTables, self: NodeId): TaskAssignme
   const loads = new Map<string, Map<NodeId, number>>()
   const load = (role: string): Map<NodeId, number> => {
     counted ??= runningAttempts(control)
-    const own = loads.getOrInsertComputed(role, () => new Map(counted))
-    return own
+    return loads.getOrInsertComputed(role, () => {
+      const found = control.roles.get(role)
+      return new Map((found === undefined ? [] : holdersOf(control, found)).map(one => [one, counted?.get(one) ?? 0]))
+    })
   }
+  const held = new Map<string, boolean>()
+  const isHeld = (role: string): boolean => fenceOf(control, role, self) !== null
   for (const [id, open] of control.pending) {
     const task = control.tasks.get(id)
     if (task === undefined || (task.queue !== '' && blockedQueues.has(task.queue))) continue
@@ -75,8 +79,8 @@ export function taskAssignments(control: TaskTables, self: NodeId): TaskAssignme
       const row = control.ledger.get(rowKey(id, own))
       if (row?.state === 'begun') {
         if (row.member === self) running.push(row)
-      } else if (task.state === 'open' && fenceOf(control, task.role, self) !== null) {
-        const turn = own === self || assignToLeastBusy(control, task, load(task.role)) === self
+      } else if (task.state === 'open' && held.getOrInsertComputed(task.role, isHeld)) {
+        const turn = own === self || assignToLeastBusy(task, load(task.role)) === self
         next.push({ task, target: own, attempt: (row?.attempt ?? 0) + 1, turn })
       }
     }
@@ -100,12 +104,12 @@ function runningAttempts(control: TaskTables): Map<NodeId, number> {
 /**
  * Choose the reachable holder with the least load, and count the task for it, so that tasks that wait together are
  * spread too. Equally busy holders take turns by the task's index in the log.
+ *
+ * @param load - of each reachable holder
  */
-function assignToLeastBusy(control: TaskTables, task: Task, load: Map<NodeId, number>): NodeId | undefined {
-  const role = control.roles.get(task.role)
-  const holders = role === undefined ? [] : holdersOf(control, role)
-  const least = Math.min(...holders.map(one => load.get(one) ?? 0))
-  const idlest = holders.filter(one => (load.get(one) ?? 0) === least)
+function assignToLeastBusy(task: Task, load: Map<NodeId, number>): NodeId | undefined {
+  const least = Math.min(...load.values())
+  const idlest = [...load.keys()].filter(one => load.get(one) === least)
   const chosen = idlest[task.order % idlest.length]
   if (chosen !== undefined) load.set(chosen, least + 1)
   return chosen

@@ -87,6 +87,7 @@ export class Roles {
   /** Since when the process of a role is stopping. The next process of a role starts when the last one has exited. */
   readonly #stopping = new Map<string, number>()
   readonly #removals = new Set<Promise<void>>()
+  #reconciledIndex = 0
   #stopped = false
   #isNodeRemoved = false
 
@@ -183,6 +184,7 @@ export class Roles {
     if (this.#stopped) return
     const { self } = this.#node
     const control = this.#node.control()
+    this.#reconciledIndex = control.appliedIndex
     const degraded = this.#node.degraded()
     const behindNat = this.#node.behindNat()
     this.#leases.update()
@@ -323,7 +325,8 @@ export class Roles {
 
   /** Ask the roles whether they can use a resource. @throws {HivemindError} HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED */
   async checkResource(resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']> {
-    this.reconcile() // Send earlier writes to the roles first.
+    // Send earlier writes to the roles first. An import checks thousands of resources between two of them.
+    if (this.#node.control().appliedIndex !== this.#reconciledIndex) this.reconcile()
     const verdict = await this.#checks.check(resource, terms)
     if (typeof verdict !== 'string') return verdict
     const message = `cannot ${terms.isRemoval ? 'remove' : 'write'} ${resource.kind}/${resource.name}: ${verdict}`

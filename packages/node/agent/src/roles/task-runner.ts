@@ -2,9 +2,9 @@
  * The task runner starts the attempts that the applied state assigns to this node, lets the role run them, and reports
  * the results to the log.
  *
- * Assignments are read from the applied state on every call, so there is no queue that could be lost. An attempt that
- * an earlier process of this agent started counts as interrupted, unless its result is on disk. If the holder that was
- * chosen for a task with `--any` does not start it within two seconds, another holder does. A failed try is
+ * Assignments are read from the applied state after each change, so there is no queue that could be lost. An attempt
+ * that an earlier process of this agent started counts as interrupted, unless its result is on disk. If the holder that
+ * was chosen for a task with `--any` does not start it within two seconds, another holder does. A failed try is
  * followed by an exponential backoff, which each node measures from the moment at which it sees the failure.
  */
 
@@ -41,10 +41,12 @@ export interface ActionRunner {
   act(action: ActionRequest, cancel: AbortSignal): Promise<ActionResult>
 }
 
+type VersionedTables = TaskTables & Pick<Control, 'taskTablesVersion'>
+
 interface TaskRunnerOptions extends Pick<NodeServices, 'self' | 'degraded' | 'request'> {
   /** Directory of saved results. */
   readonly directory: string
-  readonly control: () => TaskTables
+  readonly control: () => VersionedTables
   readonly actionRunner: (role: string) => ActionRunner | undefined
   /** Who ordered a task, and why. Never rejects. */
   readonly originOf: (task: Task) => Promise<Origin>
@@ -61,6 +63,14 @@ const BACKOFF_MS = { first: 5_000, max: 60_000 } as const
 const WRITE_MS = 10_000
 /** A report that found no leader is retried after this pause. */
 const RETRY_MS = 500
+
+/** The assignments of this node in one version of the state. A snapshot brings new tables, with their own versions. */
+interface Assigned {
+  readonly tables: TaskTables['tasks']
+  readonly version: number
+  readonly next: readonly RunnableTask[]
+  readonly running: readonly LedgerRow[]
+}
 
 /** An attempt of this process of the agent. */
 interface Attempt {
@@ -91,6 +101,7 @@ export class TaskRunner {
   readonly #waitingSince = new Map<string, number>()
   /** When an attempt that follows a failed try was first seen waiting. */
   readonly #backoffSince = new Map<string, number>()
+  #assigned: Assigned | null = null
   #stopped = false
 
   constructor(options: TaskRunnerOptions) {
@@ -104,16 +115,36 @@ export class TaskRunner {
     if (this.#stopped || (control.pending.size === 0 && this.#attempts.size === 0)) return
     this.#dropObsolete(control)
     this.#keepAwake(control)
-    const { next, running: begun } = taskAssignments(control, this.#options.self.id)
+    const { next, running: begun } = this.#assignedIn(control)
     for (const row of begun) this.#continue(control, row)
     if (this.#options.degraded()) return
-    const runnable = new Set(next.map(({ task, attempt }) => keyOf(task.id, attempt)))
-    for (const starts of [this.#waitingSince, this.#backoffSince]) {
-      for (const key of starts.keys()) if (!runnable.has(key)) starts.delete(key)
+    // Thousands of tasks may wait, and this runs after every write.
+    const unable = new Set<string>()
+    for (const runnable of next) {
+      const { role } = runnable.task
+      if (this.#attempts.size >= CONCURRENT_MAX) break
+      if (unable.has(role) || !this.#isDue(control, runnable)) continue
+      if (this.#attempts.has(keyOf(runnable.task.id, runnable.attempt))) continue
+      const runner = this.#options.actionRunner(role)
+      runner?.wake()
+      if (runner?.canAct !== true) unable.add(role)
+      else if (this.#isOwnTurn(runnable)) void this.#start(control, runnable)
     }
-    for (const task of next) {
-      if (this.#isDue(control, task) && this.#mayStart(task)) void this.#start(control, task)
+  }
+
+  #assignedIn(control: VersionedTables): Assigned {
+    const { tasks: tables, taskTablesVersion: version } = control
+    if (this.#assigned?.tables === tables && this.#assigned.version === version) return this.#assigned
+    const { next, running } = taskAssignments(control, this.#options.self.id)
+    // A backoff begins now, also if the task must then wait for others.
+    for (const runnable of next) if (runnable.attempt > 1) this.#isDue(control, runnable)
+    if (this.#waitingSince.size + this.#backoffSince.size > 0) {
+      const keys = new Set(next.map(({ task, attempt }) => keyOf(task.id, attempt)))
+      for (const starts of [this.#waitingSince, this.#backoffSince])
+        for (const key of starts.keys()) if (!keys.has(key)) starts.delete(key)
     }
+    this.#assigned = { tables, version, next, running }
+    return this.#assigned
   }
 
   /** Start nothing more. Running attempts end with their role. */
@@ -154,13 +185,8 @@ export class TaskRunner {
     return hasWaited(this.#backoffSince, keyOf(task.id, attempt), backoffMs(tries, BACKOFF_MS.first, BACKOFF_MS.max))
   }
 
-  #mayStart({ task, attempt, turn }: RunnableTask): boolean {
-    const key = keyOf(task.id, attempt)
-    if (this.#attempts.has(key) || this.#attempts.size >= CONCURRENT_MAX) return false
-    const runner = this.#options.actionRunner(task.role)
-    runner?.wake()
-    if (runner?.canAct !== true) return false
-    return turn || hasWaited(this.#waitingSince, key, TAKE_OVER_MS)
+  #isOwnTurn({ task, attempt, turn }: RunnableTask): boolean {
+    return turn || hasWaited(this.#waitingSince, keyOf(task.id, attempt), TAKE_OVER_MS)
   }
 
   /** Write the start to the log. The action runs when the entry is applied here. */

@@ -255,3 +255,18 @@ t.test('the pause after a failed try doubles up to a minute', async t => {
   }
   tasks.stop()
 })
+
+t.test('waiting tasks are read again only after a change that concerns tasks', async t => {
+  const { control, fact, add, startAgent } = makeNode()
+  const { tasks, runs } = startAgent()
+  for (let nth = 0; nth < 200; nth++) add(`T${nth}`, nth % 2 === 0 ? 'q' : '')
+  tasks.reconcile()
+  await until('all that run at once', () => runs.length === 16)
+  const reads = t.capture(control.tasks, 'get', control.tasks.get)
+  fact('key-claimed', { key: 'port-80', holder: 'ann' })
+  tasks.reconcile()
+  t.equal(reads().length, runs.length)
+  runs[0]?.end(done(null))
+  await until('the next one', () => runs.length === 17)
+  tasks.stop()
+})
