@@ -101,8 +101,8 @@ export const dnsDelete = defineCommand({
   }
 })
 
-/** Record sets in one request. */
-const SETS_PER_REQUEST = 500
+/** Few, because the agent writes a request in one turn of its loop, and the checks of all requests take turns. */
+const SETS_PER_REQUEST = 100
 /** Requests at the same time: the roles check one batch while another is written. */
 const CONCURRENT_REQUESTS = 4
 /** Refused or replaced records that are shown as text. */
