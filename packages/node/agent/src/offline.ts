@@ -7,7 +7,7 @@
 import { once } from 'node:events'
 import { createReadStream, createWriteStream, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT, formatSize, HivemindError } from '@hivemind/base'
 import { exportState } from '@hivemind/control'
 import { chainAt, createBackup } from './backup/backup-stream.ts'
 import { type RestoreChoices, restoreBackup, restoreState } from './backup/restore.ts'
@@ -78,7 +78,10 @@ async function saveBackup(directory: string, file: string): Promise<unknown> {
     const code = new ArchiveStore(join(directory, CODE_DIRECTORY))
     const { wal, control, outcomes } = survivor
     const source = { wal, outcomes, state: exportState(control), from: { id, name }, code }
-    for await (const chunk of createBackup(source)) if (!out.write(chunk)) await once(out, 'drain')
+    for await (const chunk of createBackup(source)) {
+      if (!out.write(chunk)) await once(out, 'drain')
+      progress(`saving, ${formatSize(out.bytesWritten)}`)
+    }
     out.end()
     await once(out, 'close')
     return { file, bytes: statSync(file).size }

@@ -4,26 +4,18 @@
  * The agent may go on writing, since applied entries never change. At most one section is held in memory.
  */
 
-import { hash } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { type Index, index as toIndex } from '@hivemind/base'
 import { archivesOf, type ControlSnapshot } from '@hivemind/control'
-import { type LogEntry, NO_CHAIN, type Wal } from '@hivemind/wal'
+import { NO_CHAIN, type Wal } from '@hivemind/wal'
 import type { OutcomeRecord } from '../history/outcome-record.ts'
-import { rowsOf } from '../recovery/survivor.ts'
+import { batchesOf } from '../recovery/survivor.ts'
 import type { ArchiveStore } from '../roles/code/archive-store.ts'
 import { encodeSnapshot } from '../storage/snapshot-store.ts'
 import { VERSION } from '../version.ts'
-import {
-  type BackupDone,
-  type BackupMeta,
-  encodeCode,
-  encodeEntries,
-  entryBytes,
-  jsonBytes,
-  SectionWriter
-} from './format.ts'
+import { type BackupDone, type BackupMeta, encodeCode, encodeEntries, jsonBytes, SectionWriter } from './format.ts'
 
-/** Far below the limit of a section, so that one more entry always fits. */
+/** Far below the limit of a section. */
 const BATCH_BYTES = 1024 * 1024
 
 export interface BackupSource {
@@ -36,7 +28,7 @@ export interface BackupSource {
   readonly code: ArchiveStore
 }
 
-/** Create a backup in parts of about a megabyte. */
+/** Create a backup in parts of about a megabyte at most. */
 export async function* createBackup(source: BackupSource): AsyncGenerator<Buffer, void, void> {
   const { wal, state, from, code } = source
   const outcomes = source.outcomes.through(state.appliedIndex)
@@ -46,10 +38,14 @@ export async function* createBackup(source: BackupSource): AsyncGenerator<Buffer
   // Earlier releases ignore a new field, but would refuse a new section.
   yield writer.section('META', jsonBytes({ ...(await metaOf(wal, state, from, base)), outcomes }))
   const stateBytes = await encodeSnapshot(state)
-  for (let at = 0; at < stateBytes.length; at += BATCH_BYTES)
-    yield writer.section('STAT', stateBytes.subarray(at, at + BATCH_BYTES))
+  const stateHash = createHash('sha256')
+  for (let at = 0; at < stateBytes.length; at += BATCH_BYTES) {
+    const part = stateBytes.subarray(at, at + BATCH_BYTES)
+    stateHash.update(part)
+    yield writer.section('STAT', part)
+  }
   let entries = 0
-  for await (const batch of entryBatches(wal, base.index, state.appliedIndex)) {
+  for await (const batch of batchesOf(wal, toIndex(base.index + 1), state.appliedIndex)) {
     entries += batch.length
     yield writer.section('HIST', encodeEntries(batch))
   }
@@ -57,7 +53,7 @@ export async function* createBackup(source: BackupSource): AsyncGenerator<Buffer
   const done: BackupDone = {
     entries,
     stateBytes: stateBytes.length,
-    stateSha256: hash('sha256', stateBytes, 'hex'),
+    stateSha256: stateHash.digest('hex'),
     sectionsSha256: writer.bound()
   }
   yield writer.section('DONE', jsonBytes(done))
@@ -114,20 +110,6 @@ export async function chainAt(wal: Wal, index: Index): Promise<string> {
   if (index === wal.restored.base.index) return hex(wal.restored.base.chain)
   const [row] = await wal.read(index, index, 1)
   return hex(row?.chain ?? NO_CHAIN)
-}
-
-async function* entryBatches(wal: Wal, after: Index, through: Index): AsyncGenerator<LogEntry[], void, void> {
-  let batch: LogEntry[] = []
-  let bytes = 0
-  for await (const row of rowsOf(wal, toIndex(after + 1), through)) {
-    batch.push(row)
-    bytes += entryBytes(row)
-    if (bytes < BATCH_BYTES) continue
-    yield batch
-    batch = []
-    bytes = 0
-  }
-  if (batch.length > 0) yield batch
 }
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')

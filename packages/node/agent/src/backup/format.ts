@@ -87,18 +87,17 @@ export const jsonBytes = (value: unknown): Buffer => Buffer.from(JSON.stringify(
 
 /** Encode consecutive entries as the payload of a HIST section. */
 export function encodeEntries(entries: readonly LogEntry[]): Buffer {
-  return Buffer.concat(
-    entries.flatMap(({ term, kind, payload }) => {
-      const head = Buffer.alloc(ENTRY_HEAD_BYTES)
-      head.writeBigUInt64LE(BigInt(term))
-      head.writeUInt8(KINDS.indexOf(kind), 8)
-      head.writeUInt32LE(payload.length, 9)
-      return [head, payload]
-    })
-  )
+  const bytes = Buffer.alloc(entries.reduce((sum, { payload }) => sum + ENTRY_HEAD_BYTES + payload.length, 0))
+  let at = 0
+  for (const { term, kind, payload } of entries) {
+    at = bytes.writeBigUInt64LE(BigInt(term), at)
+    at = bytes.writeUInt8(KINDS.indexOf(kind), at)
+    at = bytes.writeUInt32LE(payload.length, at)
+    bytes.set(payload, at)
+    at += payload.length
+  }
+  return bytes
 }
-
-export const entryBytes = ({ payload }: LogEntry): number => ENTRY_HEAD_BYTES + payload.length
 
 /** A part of an archive with the code of a role, as the payload of a CODE section: its SHA-256, and the bytes. */
 export const encodeCode = (sha256: string, bytes: Uint8Array): Buffer =>

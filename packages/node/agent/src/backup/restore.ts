@@ -23,7 +23,7 @@ import {
 import { type Control, type ControlSnapshot, importState, nextLineage } from '@hivemind/control'
 import { type Db, openDb } from '@hivemind/db'
 import { readAtMost, renameDurably } from '@hivemind/system'
-import { type Base, openWal, type StoredEntry, type Wal } from '@hivemind/wal'
+import { type Base, type ChainedEntries, openWal, type Wal } from '@hivemind/wal'
 import { encodeState } from '@hivemind/wire'
 import { chooseAddresses } from '../addresses/node-addresses.ts'
 import { errorOf } from '../errors.ts'
@@ -102,7 +102,7 @@ export async function restoreBackup(
           const point = { index: toIndex(index), term: toTerm(term), chain: Buffer.from(chain, 'hex') }
           if (index > 0) await wal.startAt(point)
         },
-        entries: rows => append(wal, rows),
+        entries: chained => append(wal, chained),
         state: async (bytes, _snapshot, control) => {
           held = { bytes, control }
         },
@@ -216,17 +216,9 @@ async function buildIn(
 
 const codeIn = (directory: DataDirectory): ArchiveStore => new ArchiveStore(directory.file(CODE_DIRECTORY))
 
-async function append(wal: Wal, rows: readonly StoredEntry[]): Promise<void> {
-  const last = rows.at(-1)
-  if (last === undefined) return
-  // Payloads are copied, since the reader reuses the memory of the section.
-  const entries = rows.map(({ index, term, kind, payload }) => ({
-    index,
-    term,
-    kind,
-    payload: Uint8Array.from(payload)
-  }))
-  await wal.append({ hard: null, truncateFrom: null, entries, commit: last.index })
+async function append(wal: Wal, chained: ChainedEntries): Promise<void> {
+  const last = chained.entries.at(-1)
+  if (last !== undefined) await wal.append({ hard: null, truncateFrom: null, ...chained, commit: last.index })
 }
 
 function readExport(file: string): { readonly chain: string; readonly state: ControlSnapshot } {

@@ -8,7 +8,7 @@
 import { createHash, hash } from 'node:crypto'
 import { LIMITS } from '@hivemind/base'
 import { type Control, type ControlSnapshot, importState, start } from '@hivemind/control'
-import { chainAfter, type StoredEntry } from '@hivemind/wal'
+import { CHAIN_BYTES, type ChainedEntries, chainsAfter, type LogEntry } from '@hivemind/wal'
 import { decodeState, entryOf } from '@hivemind/wire'
 import { OutcomeRecord, type Outcomes, readOutcomes } from '../history/outcome-record.ts'
 import { applyRow } from '../recovery/survivor.ts'
@@ -33,8 +33,8 @@ export interface CheckedBackup {
 /** Receives the parts of a backup while it is read. */
 export interface BackupReader {
   readonly meta: (meta: BackupMeta) => Promise<void>
-  /** Consecutive entries, each with its chain hash. */
-  readonly entries: (entries: readonly StoredEntry[]) => Promise<void>
+  /** Consecutive entries, with their chain hashes. */
+  readonly entries: (entries: ChainedEntries) => Promise<void>
   readonly state: (bytes: Buffer, snapshot: ControlSnapshot, control: Control) => Promise<void>
   /** Which of the entries had no effect, as far as the backup tells. */
   readonly outcomes: (record: OutcomeRecord) => void
@@ -127,20 +127,19 @@ class BackupVerifier {
   }
 
   async #addEntries(payload: Buffer): Promise<void> {
-    const rows: StoredEntry[] = []
-    for (const entry of decodeEntries(payload, this.#at)) {
+    const entries = decodeEntries(payload, this.#at)
+    for (const entry of entries) {
       if (entry.term < this.#term) throw damaged(`the term decreases at entry ${entry.index}`)
       checkEntry(entry)
-      this.#chain = chainAfter(this.#chain, entry)
       this.#term = entry.term
       this.#at = entry.index
-      const row = { ...entry, chain: this.#chain }
-      rows.push(row)
-      if (this.#replay !== null) this.#outcomes.add(applyRow(this.#replay, row))
+      if (this.#replay !== null) this.#outcomes.add(applyRow(this.#replay, entry))
     }
-    this.#entries += rows.length
+    const chains = chainsAfter(this.#chain, entries)
+    if (entries.length > 0) this.#chain = chains.subarray(-CHAIN_BYTES)
+    this.#entries += entries.length
     this.#progress(`entries through ${this.#at} of ${this.#meta?.index ?? 0}`)
-    await this.#reader.entries(rows)
+    await this.#reader.entries({ entries, chains })
   }
 
   async end(): Promise<CheckedBackup> {
@@ -157,6 +156,7 @@ class BackupVerifier {
     if (hash('sha256', bytes, 'hex') !== done.stateSha256) throw damaged('the SHA-256 of its state is wrong')
     for (const [sha256, found] of this.#code)
       if (found.digest('hex') !== sha256) throw damaged(`role code ${sha256} does not match its SHA-256`)
+    this.#progress('checking the state')
     const { snapshot, control } = decodeAndCheckState(bytes, meta)
     const rebuilt = this.#replay === null ? meta.stateHash : hashOf(this.#replay)
     if (rebuilt !== meta.stateHash)
@@ -167,7 +167,7 @@ class BackupVerifier {
   }
 }
 
-function checkEntry(entry: Omit<StoredEntry, 'chain'>): void {
+function checkEntry(entry: LogEntry): void {
   try {
     entryOf(entry.index, entry.term, entry.kind, entry.payload)
   } catch (error) {

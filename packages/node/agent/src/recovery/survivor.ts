@@ -22,7 +22,8 @@ import { DataDirectory } from '../storage/data-directory.ts'
 import { checkAmnesia, openDatabase, readCommitted, usableSnapshot } from '../storage/startup-recovery.ts'
 import { VERSION } from '../version.ts'
 
-const READ_BYTES = 4 * 1024 * 1024
+/** A running agent reads with this too, and checks a whole read in one turn of its loop. */
+const READ_BYTES = 512 * 1024
 /** Entries at the end of a log that are compared term by term. A survivor that differs by more is just behind. */
 const COMPARED_ENTRIES = 20_000
 /** Limits the size of a report. */
@@ -108,12 +109,20 @@ export function applyRow(control: Control, { index, term, kind, payload }: Omit<
   return step(control, { index, term, kind, envelope: kind === 'noop' ? null : decodeEnvelope(payload) })
 }
 
-/** Read entries of a log, a few megabytes at a time. */
 export async function* rowsOf(wal: Wal, from: Index, through: Index): AsyncGenerator<StoredEntry, void, void> {
+  for await (const rows of batchesOf(wal, from, through)) yield* rows
+}
+
+/** Read entries of a log. A batch has half a megabyte at most, or one entry. */
+export async function* batchesOf(
+  wal: Wal,
+  from: Index,
+  through: Index
+): AsyncGenerator<readonly StoredEntry[], void, void> {
   for (let next = from; next <= through;) {
     const rows = await wal.read(next, through, READ_BYTES)
     if (rows.length === 0) return
-    yield* rows
+    yield rows
     next = toIndex(next + rows.length)
   }
 }

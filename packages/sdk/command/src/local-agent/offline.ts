@@ -37,7 +37,7 @@ export async function runOffline<Answer>(context: Pick<Context, 'progress' | 'io
   const ended = new Promise<void>(resolve => child.once('close', () => resolve()))
   for await (const line of createInterface({ input: child.stdout })) {
     const row = JSON.parse(line) as Row
-    if (row.type === 'progress') context.progress.step(row.step)
+    if (row.type === 'progress') context.progress.advance(row.step)
     else result = row
   }
   await ended

@@ -119,7 +119,7 @@ async function save(context: Context, part: string): Promise<void> {
     for await (const piece of client.backup({ signal: context.io.stop })) {
       await out.writeFile(piece)
       bytes += piece.length
-      context.progress.step(`saving, ${formatSize(bytes)}`)
+      context.progress.advance(`saving, ${formatSize(bytes)}`)
     }
     await out.sync()
   } catch (cause) {
