@@ -32,7 +32,6 @@ const KEPT = 2
 const SNAPSHOTS = { gte: 'state:', lt: 'state;' }
 const headKey = (serial: number): string => `state:${sortableHex(serial)}:head`
 const chunkKey = (serial: number, chunk: number): string => `state:${sortableHex(serial)}:${sortableHex(chunk)}`
-const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
 
 export class Snapshots {
   readonly #store: Store
@@ -104,13 +103,15 @@ export class Snapshots {
   /** @returns the bytes, or the reason why they are unusable */
   async #readChunks(head: Head): Promise<Uint8Array | string> {
     const bytes = new Uint8Array(head.bytes)
+    const hash = createHash('sha256')
     for (let at = 0; at * CHUNK_BYTES < head.bytes; at++) {
       const chunk = await this.#store.get(chunkKey(head.serial, at))
       const expected = Math.min(CHUNK_BYTES, head.bytes - at * CHUNK_BYTES)
       if (chunk?.length !== expected) return `chunk ${at} has ${chunk?.length ?? 'no'} bytes, ${expected} expected`
       bytes.set(chunk, at * CHUNK_BYTES)
+      hash.update(chunk)
     }
-    const found = sha256(bytes)
+    const found = hash.digest('hex')
     return found === head.sha256 ? bytes : `its hash is ${found}, ${head.sha256} expected`
   }
 

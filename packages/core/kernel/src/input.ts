@@ -65,7 +65,7 @@ export type Input =
       readonly term: Term
     }
   /** A pull brought part of a snapshot, or of the log before it: nothing to use yet, but the upstream is alive. */
-  | { readonly type: 'pull-heard'; readonly pull: number }
+  | { readonly type: 'pull-heard'; readonly pull: number; readonly received: Received }
   | { readonly type: 'pull-ended'; readonly pull: number; readonly error: ErrorDetails | null }
   /** The snapshot of the `take-snapshot` effect is durable. */
   | { readonly type: 'snapshot-taken'; readonly index: Index }
@@ -96,4 +96,11 @@ export interface JoinPlan {
   /** The cluster to join without a token, where an operator named it. */
   readonly cluster?: ClusterId
   readonly token: (TokenProof & { readonly cluster: string; readonly voters: readonly NodeId[] }) | null
+}
+
+/** The progress of a transfer with a snapshot. The snapshot comes first, and is applied after the log before it. */
+export interface Received {
+  readonly statePercent: number
+  /** The last entry that has arrived. */
+  readonly index: Index
 }

@@ -9,7 +9,7 @@ import type { Control, Draft, Envelope, Grant, MissingCapability } from '@hivemi
 import type { Feed } from '@hivemind/feed'
 import type { Raft } from '@hivemind/raft'
 import type { FailureReports, Swim } from '@hivemind/swim'
-import type { JoinPlan } from './input.ts'
+import type { JoinPlan, Received } from './input.ts'
 import type {
   Acknowledged,
   AdvertisedAddresses,
@@ -138,6 +138,8 @@ export interface ActivePull {
   heardAt: Ticks
   /** Whether any part of it arrived. */
   answered: boolean
+  /** Once a snapshot has been announced. */
+  received?: Received
 }
 
 /** Failure detection: what this node reported to the leader and, on the leader, what all observers reported. */

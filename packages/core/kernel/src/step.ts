@@ -45,7 +45,7 @@ import {
   handleUpstreamStatus,
   installState,
   isFetching,
-  notePullProgress
+  noteReceived
 } from './replication/log-follower.ts'
 import { carryOut } from './replication/raft-decisions.ts'
 import { checkLineage, lineageTick } from './replication/recovery-generation.ts'
@@ -133,7 +133,7 @@ function dispatch(kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effec
     case 'state-installed':
       return installState(kernel, input.pull, input.snapshot, input.index, input.term, effects)
     case 'pull-heard':
-      return notePullProgress(kernel, input.pull)
+      return noteReceived(kernel, input.pull, input.received)
     case 'pull-ended':
       return handlePullEnd(kernel, input.pull, input.error, effects)
     case 'snapshot-taken':

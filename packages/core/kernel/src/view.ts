@@ -37,6 +37,7 @@ import { type Condition, isStopped } from '@hivemind/swim'
 import { appliedVoters } from './consensus/applied-configuration.ts'
 import { degradedReason, isDegraded, knownLeader, shutOutReporter } from './consensus/known-leader.ts'
 import { stalledVoters } from './consensus/stalled-voters.ts'
+import type { Received } from './input.ts'
 import { type AccusationView, accusationViews } from './membership/failure-reports.ts'
 import { lagTicks } from './replication/lag.ts'
 import type { Kernel } from './state.ts'
@@ -85,6 +86,8 @@ export interface JoiningView {
   /** Catch-up: applied so far, and the index of the approval. */
   readonly appliedIndex: Index
   readonly targetIndex: Index
+  /** How much of a snapshot and of the log before it has arrived, if one is being sent. */
+  readonly received?: Received
   /** In the step `requires`: capabilities that roles on this node need to start. */
   readonly lacks: readonly MissingCapability[]
   readonly error: ErrorDetails | null
@@ -306,6 +309,7 @@ function joiningView(kernel: Kernel): JoiningView | null {
     request,
     appliedIndex: kernel.control.appliedIndex,
     targetIndex: digest?.index ?? (0 as Index),
+    ...(kernel.pull?.received && { received: kernel.pull.received }),
     lacks,
     error
   }

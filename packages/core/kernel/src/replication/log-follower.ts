@@ -12,7 +12,7 @@ import { recordUnknownGrants } from '../assignments/ended-grants.ts'
 import { endDoubts, isDegraded } from '../consensus/known-leader.ts'
 import { advanceRaft, restartRaft, rewriteTail } from '../consensus/raft-log.ts'
 import { type Effects, note } from '../effect.ts'
-import type { Input } from '../input.ts'
+import type { Input, Received } from '../input.ts'
 import { checkAppliedState } from '../join/state-hash-check.ts'
 import { fenceIfRemoved, fenceIfSuperseded } from '../membership/eviction.ts'
 import { updatePeers } from '../membership/peers.ts'
@@ -221,8 +221,13 @@ function completeFetch(kernel: Kernel, { purpose, from }: ActivePull, effects: E
   rewriteTail(kernel, effects)
 }
 
+export function noteReceived(kernel: Kernel, id: number, received: Received): void {
+  notePullProgress(kernel, id)
+  if (kernel.pull?.id === id) kernel.pull.received = received
+}
+
 /** Part of a transfer arrived: the upstream member is not silent. */
-export function notePullProgress(kernel: Kernel, id: number): void {
+function notePullProgress(kernel: Kernel, id: number): void {
   if (kernel.pull?.id !== id) return
   kernel.pull.heardAt = kernel.tick
   kernel.pull.answered = true

@@ -241,7 +241,9 @@ export class LogClient {
 
   /** Tell the kernel that the peer is alive, although there is nothing to apply yet. */
   #reportProgress(): void {
-    if (!this.#abort.signal.aborted) this.#options.feed({ type: 'pull-heard', pull: this.id })
+    const { received: bytes = 1, bytes: all = 1 } = this.#incoming ?? {}
+    const received = { statePercent: Math.floor((100 * bytes) / all), index: this.#position }
+    if (!this.#abort.signal.aborted) this.#options.feed({ type: 'pull-heard', pull: this.id, received })
   }
 
   /**

@@ -2,7 +2,7 @@
  * Log replication server: sends committed entries from this node's disk to a peer, and a snapshot to a peer that is far
  * behind. It serves only entries that are applied here.
  */
-import { hash } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { type Index, LIMITS, type Term, index as toIndex, term as toTerm } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
@@ -10,6 +10,7 @@ import type { ClusterStatus, PullFrame, PullMessage } from '@hivemind/kernel'
 import type { BulkWriter } from '@hivemind/net'
 import { NO_CHAIN, sameChain, type Wal } from '@hivemind/wal'
 import { encodePullFrame } from '@hivemind/wire'
+import { mapInSlices } from '../os/slices.ts'
 
 const ENTRIES_BYTES = 512 * 1024
 /** Send a snapshot when it saves the peer from applying at least this many entries. */
@@ -143,28 +144,25 @@ async function sendStart(
     state.index <= options.applied() &&
     state.index >= wal.first() &&
     (gap || state.index - after >= SNAPSHOT_MIN_ENTRIES)
+  const chunks = isUseful ? chunksOf(state.bytes) : []
+  const hash = createHash('sha256')
+  if (isUseful) await mapInSlices(chunks, chunk => hash.update(chunk))
   const base = gap ? await firstLogEntry(wal) : { index: after, term: toTerm(0), chain }
   await send({
     type: 'start',
     baseIndex: base.index,
     baseTerm: base.term,
     baseChain: base.chain,
-    state: isUseful
-      ? {
-          index: state.index,
-          term: state.term,
-          bytes: state.bytes.length,
-          sha256: hash('sha256', state.bytes, 'buffer')
-        }
-      : null
+    state: isUseful ? { index: state.index, term: state.term, bytes: state.bytes.length, sha256: hash.digest() } : null
   })
-  if (isUseful) {
-    for (let from = 0; from < state.bytes.length; from += LIMITS.stateChunkBytes) {
-      await send({ type: 'state-chunk', bytes: state.bytes.subarray(from, from + LIMITS.stateChunkBytes) })
-    }
-  }
+  for (const bytes of chunks) await send({ type: 'state-chunk', bytes })
   return base.index
 }
+
+const chunksOf = (bytes: Uint8Array): readonly Uint8Array[] =>
+  Array.from({ length: Math.ceil(bytes.length / LIMITS.stateChunkBytes) }, (_, nth) =>
+    bytes.subarray(nth * LIMITS.stateChunkBytes, (nth + 1) * LIMITS.stateChunkBytes)
+  )
 
 async function firstLogEntry(
   wal: Wal
@@ -235,8 +233,7 @@ export class EntryFrames {
     const rows = await this.#wal.read(toIndex(at + 1), through, ENTRIES_BYTES)
     const last = rows.at(-1)
     if (last === undefined) return null
-    const entries = rows.map(({ index, term, kind, payload }) => ({ index, term, kind, payload }))
-    return { bytes: encodePullFrame({ type: 'entries', entries, chain: last.chain }), last: last.index }
+    return { bytes: encodePullFrame({ type: 'entries', entries: rows, chain: last.chain }), last: last.index }
   }
 }
 

@@ -237,7 +237,7 @@ export function joinProgress({ node }: Pick<StatusSource, 'node'>): Joining {
       refusal: null
     }
   }
-  const { step, peer, clusterName, request, targetIndex, lacks, error } = joining
+  const { step, peer, clusterName, request, targetIndex, received, lacks, error } = joining
   return {
     step,
     peer,
@@ -245,6 +245,7 @@ export function joinProgress({ node }: Pick<StatusSource, 'node'>): Joining {
     request,
     appliedIndex: joining.appliedIndex,
     targetIndex,
+    ...(received && { received }),
     lacks: [...lacks],
     refusal: error && problemOf(error, '')
   }

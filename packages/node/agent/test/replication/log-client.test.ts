@@ -66,6 +66,17 @@ t.test('a snapshot and the log before it are on the disk before the kernel gets 
   t.equal(await chainOf(taker.wal, 10_050), await chainOf(source.wal, 10_050))
 })
 
+t.test('the kernel hears how much of the log before a snapshot has arrived', async t => {
+  const source = await newSource(t, 10_000)
+  const taker = await newTaker(t)
+  await append(source.wal, eventEntries(1, 10_000))
+  await saveState(source.db, state)
+  await taker.take(source, NONE, index(10_000))
+  const heard = taker.inputs.flatMap(input => (input.type === 'pull-heard' ? input.received : []))
+  t.ok(new Set(heard.map(one => one.index)).size >= 10)
+  t.strictSame(heard.at(-1), { statePercent: 100, index: 10_000 })
+})
+
 t.test('the log starts where the log of the source starts', async t => {
   const source = await newSource(t, 10_050)
   const taker = await newTaker(t)

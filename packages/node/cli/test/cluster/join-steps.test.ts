@@ -1,3 +1,4 @@
+import { mock } from 'node:test'
 import type { Joining } from '@hivemind/api'
 import type { JoinTokenText } from '@hivemind/api/internal'
 import { Progress } from '@hivemind/command/output'
@@ -73,4 +74,23 @@ t.test('a node without a token shows its ID once, for the operator who approves 
   for (let poll = 0; poll < 3; poll++) steps.update(approval, '12D3KooWx')
   progress.clear()
   t.match(lines.join(''), /found cluster lab\nnode ID 12D3KooWx\ncompare it .* join-request show J-1;.* approve J-1\n$/)
+})
+
+t.test('without a terminal, the progress of a long transfer is shown every ten seconds', async t => {
+  mock.timers.enable({ apis: ['setInterval'] })
+  let nowMs = 0
+  mock.method(performance, 'now', () => nowMs)
+  t.teardown(() => mock.reset())
+  const lines: string[] = []
+  const style = { colour: false, width: null, ascii: true }
+  const progress = new Progress({ write: text => lines.push(text) }, 'table', style)
+  const steps = new JoinSteps(progress, null)
+  for (let second = 1; second <= 20; second++) {
+    const received = { statePercent: Math.min(100, 8 * second), index: second < 15 ? 0 : 20 * second }
+    steps.update({ ...approval, step: 'catch-up', targetIndex: 800, received }, 'id-1')
+    nowMs += 1_000
+    mock.timers.tick(1_000)
+  }
+  progress.clear()
+  t.match(lines.join(''), /########\.\. receiving the state, 80% .*\n.* #####\.{5} catching up 400\/800 .*\n$/)
 })

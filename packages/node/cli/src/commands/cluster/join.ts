@@ -340,7 +340,8 @@ export class JoinSteps {
     const now = STEPS.indexOf(joining.step)
     while (this.#printedSteps < now) this.#printDone(STEPS[this.#printedSteps++] ?? 'ready', joining)
     if (joining.step === 'approval' && this.#token === null && this.#request !== '') this.#showId(id)
-    if (joining.step !== 'ready') this.#progress.step(this.#stepText(joining.step, joining))
+    if (joining.step === 'catch-up') this.#progress.advance(this.#stepText(joining.step, joining))
+    else if (joining.step !== 'ready') this.#progress.step(this.#stepText(joining.step, joining))
   }
 
   /** Only the ID is proved to the cluster, so the admin compares it before approving the request. */
@@ -369,11 +370,11 @@ export class JoinSteps {
     if (step === 'cluster') return `asking ${joining.peer} for its cluster`
     if (step === 'approval') return `waiting for approval${this.#request === '' ? '' : ` of request ${this.#request}`}`
     if (step === 'requires') return `joined; waiting for ${missingText(joining.lacks)}`
-    const { appliedIndex, targetIndex } = joining
-    return (
-      `${bar(this.#progress.style, targetIndex === 0 ? 0 : appliedIndex / targetIndex)} catching up ` +
-      `${formatCount(appliedIndex)}/${formatCount(targetIndex)}`
-    )
+    const { appliedIndex, targetIndex, received: { statePercent = 100, index = 0 } = {} } = joining
+    const { style } = this.#progress
+    if (statePercent < 100) return `${bar(style, statePercent / 100)} receiving the state, ${statePercent}%`
+    const done = Math.min(targetIndex, Math.max(appliedIndex, index))
+    return `${bar(style, targetIndex === 0 ? 0 : done / targetIndex)} catching up ${formatCount(done)}/${formatCount(targetIndex)}`
   }
 }
 

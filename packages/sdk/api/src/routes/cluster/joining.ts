@@ -12,6 +12,9 @@ export const joining = z
     request: z.string().meta({ description: 'ID of the join request, if there is one.' }),
     appliedIndex: index,
     targetIndex: index,
+    received: z.object({ statePercent: z.number(), index }).optional().meta({
+      description: 'How much of the state has arrived, and then of the log. The state is applied only after both.'
+    }),
     lacks: z
       .array(z.object({ role: z.string(), capability: z.string() }))
       .default([])
