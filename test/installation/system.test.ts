@@ -169,6 +169,7 @@ t.test('a join right after a refused one, and a restored node, run in the servic
   container.run(`${reset} && ${other} agent stop`)
   container.run(`hivemind backup restore /srv/a.hivebak --name a --listen ${ADDRESS}:7400 && hivemind agent start`)
   t.equal(agentPid(), mainPid())
+  container.run('hivemind backup resume')
 })
 
 t.test('the backup service writes a file that only root can read', async t => {

@@ -8,7 +8,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { findProgram } from '@hivemind/system'
-import { restic } from '@hivemind/system/restic'
+import { isDamaged, restic } from '@hivemind/system/restic'
 import t from 'tap'
 import { problem } from '../src/monitoring/problem-types.ts'
 import { limitMs, repackMiB, resticStore } from '../src/store.ts'
@@ -118,5 +118,5 @@ t.test('a repository that is created over the key of an interrupted creation cou
   await fresh.create()
   await fresh.expectOneKey()
   rmSync(join(repository, 'config'))
-  await t.rejects(fresh.create().then(fresh.expectOneKey), { reason: 'damaged' })
+  t.equal(await fresh.create().then(fresh.expectOneKey).catch(isDamaged), true)
 })
