@@ -9,6 +9,7 @@ import { announce, confirm } from '@hivemind/command/input'
 import { readText } from '@hivemind/compose'
 import { compare } from './changes.ts'
 import { FILE_LIMITS, readConfiguration } from './file.ts'
+import { neededRows } from './needed-rows.ts'
 import { Plan } from './plan.ts'
 import { actionOf, outcomeLines, planLines, resultOf, type Summary } from './plan-text.ts'
 import { loadSections, readCluster } from './sections/index.ts'
@@ -56,9 +57,10 @@ async function makePlan(context: Context, { files, prune, reason }: Configuratio
     )
   const client = await context.client()
   // Also read the kinds that the file does not name: their last resource may have left it, and must be pruned.
-  const defined = (await client.call('kind-list', {})).items.map(({ name }) => name).filter(isTeamKind)
+  const { items: kinds } = await client.call('kind-list', {})
+  const defined = kinds.map(({ name }) => name).filter(isTeamKind)
   const sections = sectionsWith([...configuration.kinds, ...(source === undefined ? [] : defined)])
-  const cluster = await readCluster(context, client, sections)
+  const cluster = await readCluster(context, client, sections, neededRows(client, configuration, kinds))
   const { changes, prunable } = compare(configuration, sections, cluster, prune)
   const cause = reason ?? `hivemind apply${source === undefined ? '' : ` of the source ${source}`}`
   const plan = new Plan(changes, { context, client, cluster, source, reason: cause })

@@ -31,7 +31,13 @@ export const exportConfiguration = defineCommand({
     const source = parsedBy('--source', () => parseName('label', options.source))
     const kinds = splitWords(options.kinds ?? '')
     const sections = sectionsWith(kinds.filter(isTeamKind))
-    const cluster = await readCluster(context, await context.client(), sections)
+    const client = await context.client()
+    const cluster = await readCluster(
+      context,
+      client,
+      sections,
+      async kind => (await client.call('resource-list', { query: { kind } })).items
+    )
     const own = cluster.kinds.map(({ name }) => name).filter(isTeamKind)
     const unknown = kinds.find(kind => !own.includes(kind))
     if (unknown !== undefined)

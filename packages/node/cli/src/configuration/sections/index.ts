@@ -1,5 +1,5 @@
 /** All sections of a configuration, from the core and from the clients of roles, and the state that they read. */
-import type { Client } from '@hivemind/api'
+import type { Client, Resource } from '@hivemind/api'
 import type { Context } from '@hivemind/command'
 import type { Cluster, Section } from '@hivemind/command/configuration'
 import { warnIfStale } from '@hivemind/command/output'
@@ -17,23 +17,32 @@ export async function loadSections(): Promise<SectionsWith> {
   return teamKinds => [roles, ...ofRoles, ...[...new Set(teamKinds)].sort().map(teamKind), cron]
 }
 
-export async function readCluster(context: Context, client: Client, sections: readonly Section[]): Promise<Cluster> {
-  const rowsOf = async (kind: string) =>
-    [kind, (await client.call('resource-list', { query: { kind } })).items] as const
-  const [enabled, jobs, kinds, members, secrets, resources] = await Promise.all([
+/** Reads the resources of a section's kind. */
+export type RowReader = (kind: string, section: Section) => Promise<readonly Resource[]>
+
+export async function readCluster(
+  context: Context,
+  client: Client,
+  sections: readonly Section[],
+  rowsOf: RowReader
+): Promise<Cluster> {
+  const resources = new Map<string, readonly Resource[]>()
+  // One after the other, because the agent cuts off large answers that wait while another one is parsed.
+  for (const section of sections)
+    if (section.kind !== undefined) resources.set(section.kind, await rowsOf(section.kind, section))
+  const [enabled, jobs, kinds, members, secrets] = await Promise.all([
     client.call('role-list', {}),
     client.call('cron-list', {}),
     client.call('kind-list', {}),
     client.call('member-list', {}),
-    client.call('secret-list', {}),
-    Promise.all(sections.flatMap(({ kind }) => kind ?? []).map(rowsOf))
+    client.call('secret-list', {})
   ])
   warnIfStale(context, enabled.meta)
   return {
     roles: enabled.items,
     jobs: jobs.items,
     kinds: kinds.items,
-    resources: new Map(resources),
+    resources,
     nodes: members.items.map(({ name }) => name),
     secrets: secrets.items.map(({ name }) => name)
   }
