@@ -55,12 +55,7 @@ export async function startMonitored(options: MonitoredOptions = {}): Promise<Cl
   const monitorDirectory = mkdtempSync(join(tmpdir(), 'monitor-'))
   const site = new Site({ each: () => (old === undefined ? {} : { hivemind: old.hivemind }) })
   const agents = await site.voters(voters)
-  const { program, env } = commandOf(site.a.pid)
-  const launch = {
-    detached: false,
-    env: { ...env, NODE_OPTIONS: `--import=${MONITOR_MODULE}`, HIVEMIND_MONITOR: monitorDirectory },
-    program
-  }
+  const launch = monitoredLaunch(site.a, monitorDirectory)
   if (profiles !== undefined) {
     launch.program = NOT_BUNDLED // So that profiles show the packages.
     Object.assign(launch.env, { HIVEMIND_PROFILE: profiles })
@@ -81,6 +76,16 @@ export async function startMonitored(options: MonitoredOptions = {}): Promise<Cl
       await site.stop()
       rmSync(monitorDirectory, { recursive: true, force: true })
     }
+  }
+}
+
+/** The options that start an agent again as it runs now, but with an event loop monitor that writes to a directory. */
+export function monitoredLaunch({ pid }: Node, monitorDirectory: string) {
+  const { program, env } = commandOf(pid)
+  return {
+    detached: false,
+    env: { ...env, NODE_OPTIONS: `--import=${MONITOR_MODULE}`, HIVEMIND_MONITOR: monitorDirectory },
+    program
   }
 }
 

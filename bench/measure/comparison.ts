@@ -133,24 +133,23 @@ async function measure(cluster: Cluster, client: ClientProcess, request: Omit<Lo
 export async function eventLoopDelays(cluster: Cluster): Promise<readonly EventLoopDelay[]> {
   const { monitorDirectory } = cluster
   if (monitorDirectory === null) return []
-  return await Promise.all(
-    cluster.targets.map(async ({ name }) => {
-      const pid = cluster.pid(name)
-      const read = (): EventLoopDelay | null => {
-        try {
-          return JSON.parse(readFileSync(join(monitorDirectory, `${pid}.json`), 'utf8')) as EventLoopDelay
-        } catch {
-          return null
-        }
-      }
-      const before = read()?.number ?? 0
-      process.kill(pid, 'SIGUSR2')
-      return await until(`the event loop delay of ${name}`, async () => {
-        const delay = read()
-        return delay !== null && delay.number > before ? delay : null
-      })
-    })
-  )
+  return await Promise.all(cluster.targets.map(({ name }) => eventLoopDelayOf(monitorDirectory, cluster.pid(name))))
+}
+
+export async function eventLoopDelayOf(monitorDirectory: string, pid: number): Promise<EventLoopDelay> {
+  const read = (): EventLoopDelay | null => {
+    try {
+      return JSON.parse(readFileSync(join(monitorDirectory, `${pid}.json`), 'utf8')) as EventLoopDelay
+    } catch {
+      return null
+    }
+  }
+  const before = read()?.number ?? 0
+  process.kill(pid, 'SIGUSR2')
+  return await until(`the event loop delay of process ${pid}`, async () => {
+    const delay = read()
+    return delay !== null && delay.number > before ? delay : null
+  })
 }
 
 function spreadOf(runs: readonly Run[]): Row['spread'] {
