@@ -22,11 +22,21 @@ const REFERENCE = '#/components/schemas/'
 
 /** Build the document. Schemas with an ID become components; others are inlined. */
 export function openapi(version: string): Json {
+  const steps = openapiSteps(version)
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done === true) return value
+  }
+}
+
+/** The same with a step for each route, since all together would hold up an agent. */
+export function* openapiSteps(version: string): Generator<void, Json, void> {
   const schemas = new Schemas()
   const paths: { [path: string]: Json } = {}
   for (const name of Object.keys(ROUTES) as RouteName[]) {
     const { method, path } = ROUTES[name]
     paths[path] = { ...paths[path], [method.toLowerCase()]: operation(name, ROUTES[name], schemas) }
+    yield
   }
   schemas.add(problem, 'output')
   return {

@@ -11,7 +11,7 @@ type KindIndex = Pick<Control, 'idsByKind'>
 export const resourcesOfKind = (
   { resources, idsByKind }: Pick<Control, 'resources' | 'idsByKind'>,
   kind: string
-): readonly Resource[] => [...(idsByKind.get(kind) ?? [])].flatMap(id => resources.get(id) ?? [])
+): readonly Resource[] => [...(idsByKind.get(kind) ?? [])].map(id => resources.get(id)).filter(one => one !== undefined)
 
 export function addToKind({ idsByKind }: KindIndex, { id, kind }: Pick<Resource, 'id' | 'kind'>): void {
   const ids = idsByKind.get(kind)

@@ -11,6 +11,7 @@ import { definitionOf } from '../entries/process-shape.ts'
 import type { ProcessDefinition } from '../entries/processes.ts'
 import { errorOf } from '../errors.ts'
 import { childrenOf, type ResourceTree } from '../indexes/child-index.ts'
+import { resourcesOfKind } from '../indexes/kind-index.ts'
 import { applyResourceRemoved, checkResourceRemoved } from '../registry/resources.ts'
 import { keysOf, updateKeys } from '../registry/unique-keys.ts'
 import { applyRoleEnabled } from '../roles/roles.ts'
@@ -35,9 +36,9 @@ export function processOf(resource: Resource | undefined): Process | null {
 }
 
 /** The processes of one member, or all. */
-export function processesOf(control: ResourceTree, member?: NodeId): readonly Process[] {
+export function processesOf(control: ResourceTree & Pick<Control, 'idsByKind'>, member?: NodeId): readonly Process[] {
   const found: Process[] = []
-  for (const resource of member === undefined ? control.resources.values() : childrenOf(control, member)) {
+  for (const resource of member === undefined ? resourcesOfKind(control, PROCESS) : childrenOf(control, member)) {
     if (resource.kind !== PROCESS) continue
     const known = processOf(resource)
     if (known !== null) found.push(known)

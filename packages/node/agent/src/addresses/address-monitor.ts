@@ -10,7 +10,7 @@ import { isIP } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type HostNetwork, readHostNetwork } from '@hivemind/api/host-address'
 import { HivemindError } from '@hivemind/base'
-import type { Control } from '@hivemind/control'
+import { type Control, resourcesOfKind } from '@hivemind/control'
 import type { Input } from '@hivemind/kernel'
 import { type Net, splitAddress } from '@hivemind/net'
 import type { Logger } from '../os/logging.ts'
@@ -40,7 +40,7 @@ interface AddressMonitorOptions {
   readonly runtime: {
     readonly net: Net
     feed(input: Input): void
-    control(): Pick<Control, 'members' | 'resources'>
+    control(): Pick<Control, 'members' | 'resources' | 'idsByKind'>
     listen(): Promise<void>
   }
   readonly log: Pick<Logger, 'info' | 'warn'>
@@ -132,9 +132,9 @@ export class AddressMonitor {
 
   #surroundings(): Surroundings {
     const { runtime } = this.#options
-    const { members, resources } = runtime.control()
-    const others = [...members.values()].filter(({ id }) => id !== runtime.net.self)
-    const floating = [...resources.values()].filter(({ kind }) => kind === 'address')
+    const control = runtime.control()
+    const others = [...control.members.values()].filter(({ id }) => id !== runtime.net.self)
+    const floating = resourcesOfKind(control, 'address')
     return {
       device: this.#device,
       peers: others.flatMap(({ addresses }) => addresses.flatMap(hostOfPeer)),

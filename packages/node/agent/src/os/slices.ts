@@ -5,6 +5,7 @@
 
 /** A leader sends a heartbeat every few tens of milliseconds. */
 const BUDGET_MS = 10
+const CHEAP_ITEMS = 500
 
 const waiting: Array<() => void> = []
 /** When the budget of this turn ends; null until its first step. */
@@ -35,6 +36,17 @@ export function runInSlices<Result>(steps: Iterator<unknown, Result, void>): Pro
 /** Map a list, with one step for each item. */
 export const mapInSlices = <Item, Result>(items: readonly Item[], map: (item: Item) => Result): Promise<Result[]> =>
   runInSlices(mapSteps(items, map))
+
+/** Visit a long list whose items are cheap. Many share a step, because each step reads the clock. */
+export const forEachInSlices = <Item>(items: readonly Item[], visit: (item: Item) => unknown): Promise<void> =>
+  runInSlices(visitSteps(items, visit))
+
+function* visitSteps<Item>(items: readonly Item[], visit: (item: Item) => unknown): Generator<void, void, void> {
+  for (let at = 0; at < items.length; at += CHEAP_ITEMS) {
+    for (const item of items.slice(at, at + CHEAP_ITEMS)) visit(item)
+    yield
+  }
+}
 
 function* mapSteps<Item, Result>(items: readonly Item[], map: (item: Item) => Result): Generator<void, Result[], void> {
   const results: Result[] = []

@@ -14,7 +14,7 @@ import { homeOf } from './saved-state.ts'
 interface ProcessesOptions {
   readonly self: NodeId
   readonly dataDirectory: string
-  readonly control: () => Readonly<Pick<Control, 'resources' | 'children' | 'members' | 'cluster'>>
+  readonly control: () => Readonly<Pick<Control, 'resources' | 'children' | 'idsByKind' | 'members' | 'cluster'>>
   readonly publish: (facts: readonly Publication[]) => void
   readonly log: Pick<Logger, 'info' | 'warn'>
 }

@@ -78,7 +78,7 @@ t.test('a starting node logs a change only from an address that it has had', asy
   const changesFrom = async (addresses: readonly string[]): Promise<readonly object[]> => {
     const changes: object[] = []
     const ignore = (): void => {}
-    const control = { members: new Map([['a', { id: 'a', addresses }]]), resources: new Map() }
+    const control = { members: new Map([['a', { id: 'a', addresses }]]), resources: new Map(), idsByKind: new Map() }
     const options = {
       settings: { listen: now, advertise: null },
       directory: { file: () => '', nextBoot: () => 1 },

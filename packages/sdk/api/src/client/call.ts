@@ -108,7 +108,9 @@ export function callError(
   if (changed === 'unknown') {
     return ended(errorOf('HIVE_UNKNOWN_OUTCOME', `the connection failed after ${name} was sent: ${fault.message}`))
   }
-  return unreachable(fault)
+  if (!fault.sent) return unreachable(fault)
+  const hint = 'Try again. The agent may have restarted, and it cuts off a large answer that is not read in time.'
+  return ended(errorOf('HIVE_AGENT_UNREACHABLE', `the answer to ${name} was cut off: ${fault.message}`, { hint }))
 }
 
 /** The error when no connection could be made. */

@@ -115,7 +115,7 @@ export class Transport {
       throw new ConnectionFailed(`${name}: the response is incomplete`, true, false, cause, proxied)
     }
     if (bytes > API_LIMITS.answerBytesMax) {
-      throw malformed(`more than ${API_LIMITS.answerBytesMax} bytes`)
+      throw malformed(`more than ${API_LIMITS.answerBytesMax} bytes; ask for a part of the list, such as one kind`)
     }
     return Buffer.concat(chunks).toString()
   }

@@ -74,7 +74,11 @@ export interface ReplyHead {
 
 /** Handles one route. A `Streamed` answer is sent piece by piece, every other one as JSON or text. */
 type Handler<Name extends RouteName> = (call: Call<Name>) => Answered<Name> | Promise<Answered<Name>>
-type Answered<Name extends RouteName> = Reply<Name> | Streamed
+type Answered<Name extends RouteName> = Reply<Name> | Lazy<Reply<Name>> | Streamed
+/** A list whose items are made in slices while it is sent. They must come from one state, whatever is applied meanwhile. */
+type Lazy<List> = List extends { readonly items: ReadonlyArray<infer Item> }
+  ? Omit<List, 'items'> & { readonly items: IteratorObject<Item> }
+  : never
 export type Handlers = { readonly [Name in RouteName]: Handler<Name> }
 
 /** The handlers for the file of one noun in `@hivemind/api`. The compiler reports each route that has no handler. */
@@ -96,9 +100,9 @@ export const one = <Kind extends string, Item>(
 ) => ({ apiVersion: API_VERSION, kind, item, meta: metaOf(service, consistency) }) as const
 
 /** Envelope of a list. */
-export const list = <Kind extends string, Item>(
+export const list = <Kind extends string, Items extends unknown[] | IteratorObject<unknown>>(
   service: Service,
   kind: Kind,
-  items: Item[],
+  items: Items,
   consistency?: Meta['consistency']
 ) => ({ apiVersion: API_VERSION, kind, items, meta: metaOf(service, consistency) }) as const

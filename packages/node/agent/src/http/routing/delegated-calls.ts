@@ -12,6 +12,7 @@ import { holdValues } from '../gate/json-input.ts'
 import { whileAuthorised } from '../streams/delegated-streams.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { requestIdOf } from './access-log.ts'
+import { withItems } from './large-answers.ts'
 import { carryOut, hasOneAnswer, parseDeadline, type WayIn } from './router.ts'
 
 /**
@@ -39,7 +40,7 @@ export async function answerDelegated(
     const request = { id: requestIdOf({ headers: {} }), headers: { accept } }
     const reply = { code: () => undefined, header: () => undefined }
     const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, tickMs), request, reply }
-    const answer = await carryOut(route, service, handlers, given)
+    const answer = await withItems(await carryOut(route, service, handlers, given))
     return answer instanceof Streamed ? whileAuthorised(answer, end => superviseStream(gate, caller, end)) : answer
   } finally {
     admission.end()

@@ -27,6 +27,7 @@ import { readJson } from '../gate/json-input.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { AccessLogSampler, type CallRecord } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
+import { EncodedAnswer, encodeIfLarge } from './large-answers.ts'
 import { carryOut, hasOneAnswer, parseDeadline, type WayIn } from './router.ts'
 import { CallLines, headOf, type RpcRequest, readLine } from './rpc-lines.ts'
 
@@ -195,9 +196,12 @@ class RpcConnection {
       },
       header: () => undefined
     }
-    let outcome: string
+    let outcome = '"answer":'
+    let large: EncodedAnswer | null = null
     try {
-      outcome = `"answer":${JSON.stringify(await work(req, reply))}`
+      const answer = await work(req, reply)
+      if (answer instanceof EncodedAnswer) large = answer
+      else outcome += JSON.stringify(answer)
     } catch (error) {
       const details = detailsOf(error)
       if (details.code === 'HIVE_API_INTERNAL') this.#options.service.log.error({ req, err: error }, 'api call failed')
@@ -210,7 +214,22 @@ class RpcConnection {
     const method = name === null ? 'none' : PATHS[name].method
     const ms = Math.round(performance.now() - began)
     this.#unlogged.push({ req, method, route: name ?? 'none', status, ms, who: caller.name })
-    this.#send(`{"id":${id},"status":${status},${outcome}}\n`)
+    const start = `{"id":${id},"status":${status},${outcome}`
+    if (large === null) this.#send(`${start}}\n`)
+    else this.#sendLarge(start, large)
+  }
+
+  /** The line is written at once, so that no other answer gets into it. */
+  #sendLarge(start: string, answer: EncodedAnswer): void {
+    const socket = this.#socket
+    socket.cork()
+    for (const piece of [start, ...answer.pieces]) socket.write(piece)
+    socket.write(
+      '}\n',
+      this.#options.service.stalledReaders.hold(answer, () => this.cut())
+    )
+    socket.uncork()
+    this.#send('') // This logs the call, and ends an idle connection.
   }
 
   async #carryOut(name: RouteName, caller: Caller, line: RpcRequest, id: string, reply: ReplyHead): Promise<unknown> {
@@ -220,7 +239,7 @@ class RpcConnection {
     const given = { params, query, body, caller, deadlineMs, request: { id, headers: {} }, reply }
     const answer = await carryOut(name, service, handlers, given)
     if (answer instanceof Streamed) throw new TypeError(`the route ${name} streams`)
-    return answer
+    return await encodeIfLarge(name, answer, () => this.#socket.writable)
   }
 
   /** Answers of the same tick share one write. */

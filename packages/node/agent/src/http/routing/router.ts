@@ -10,7 +10,9 @@ import { appendError, appendStatus } from '../call/appends/event-appends.ts'
 import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
 import type { Gate } from '../gate/gate.ts'
 import { writeDirectly } from '../streams/direct-write.ts'
+import type { Pieces } from '../streams/stalled-readers.ts'
 import { type Connection, Streamed } from '../streams/streamed.ts'
+import { EncodedAnswer, encodeIfLarge } from './large-answers.ts'
 import { readWithAge } from './stale-reads.ts'
 
 /** The longest deadline that a caller may set. */
@@ -42,7 +44,11 @@ export function addRoutes(app: FastifyInstance, service: Service, handlers: Hand
         const deadlineMs = parseDeadline(request.headers[DEADLINE_HEADER], service.tickMs)
         const { caller } = request
         const given = { ...partsOf(request), caller, deadlineMs, request, reply }
-        const answer = await request.admission.during(() => carryOut(name, service, handlers, given))
+        const answer = await request.admission.during(
+          async () =>
+            await encodeIfLarge(name, await carryOut(name, service, handlers, given), () => !reply.raw.destroyed)
+        )
+        if (answer instanceof EncodedAnswer) return await sendLarge(answer, service, reply)
         if (!(answer instanceof Streamed)) return answer
         try {
           return await send(answer, service, reply, gate.openStream(caller))
@@ -59,15 +65,27 @@ export function addRoutes(app: FastifyInstance, service: Service, handlers: Hand
 const LARGE_ANSWER_CHARACTERS = 256 * 1024
 
 /** Count the large answers to reads until their clients have taken them. A read can be repeated. */
-export function limitUnreadAnswers(app: FastifyInstance, { stalledReaders }: Service): void {
+export function limitUnreadAnswers(app: FastifyInstance, service: Service): void {
   app.addHook('onSend', (request, reply, payload, done) => {
     if (request.method !== 'GET' || typeof payload !== 'string' || payload.length < LARGE_ANSWER_CHARACTERS)
       return done()
-    const bytes = Buffer.from(payload)
-    const slices = stalledReaders.slices(bytes, () => reply.raw.destroy())
-    reply.header('content-length', bytes.length)
-    done(null, Readable.from(slices, { objectMode: false }))
+    done(null, bodyOf(Buffer.from(payload), service, reply))
   })
+}
+
+/** The length is sent first, so that every client takes a cut answer for an error. */
+function bodyOf(bytes: Uint8Array | Pieces, { stalledReaders }: Service, reply: FastifyReply): Readable {
+  reply.header('content-length', bytes.length)
+  return Readable.from(
+    stalledReaders.slices(bytes, () => reply.raw.destroy()),
+    { objectMode: false }
+  )
+}
+
+async function sendLarge(encoded: Pieces, service: Service, reply: FastifyReply): Promise<FastifyReply> {
+  const isCounted = reply.request.method === 'GET' && encoded.length >= LARGE_ANSWER_CHARACTERS
+  reply.type('application/json; charset=utf-8')
+  return await reply.send(isCounted ? bodyOf(encoded, service, reply) : Buffer.concat(encoded.pieces))
 }
 
 const partsOf = ({ params, query, body }: FastifyRequest): Parts => ({ params, query, body })

@@ -9,8 +9,17 @@ const STALLED_MS = 500
 /** Large answers are written in slices, so that the progress of a slow client shows. */
 export const SLICE_BYTES = 64 * 1024
 
+/** A large answer, whose parts were never joined. */
+export interface Pieces {
+  readonly pieces: readonly Uint8Array[]
+  /** Of all together. */
+  readonly length: number
+}
+
+type Answer = Uint8Array | Pieces
+
 interface Reader {
-  readonly bytes: Uint8Array
+  readonly bytes: Answer
   readonly close: () => void
   movedAtMs: number
 }
@@ -19,12 +28,12 @@ export class StalledReaders {
   /** The one that has stalled longest comes first. */
   readonly #readers = new Set<Reader>()
   /** Followers at the same entry share a page, which counts once. */
-  readonly #readersOf = new Map<Uint8Array, number>()
+  readonly #readersOf = new Map<Answer, number>()
   #heldBytes = 0
   #timer: NodeJS.Timeout | null = null
 
   /** Count an answer that is written as a whole. @returns a function to call when it has left */
-  hold(bytes: Uint8Array, close: () => void): () => void {
+  hold(bytes: Answer, close: () => void): () => void {
     const reader = this.#add(bytes, close)
     return () => this.#remove(reader)
   }
@@ -34,19 +43,20 @@ export class StalledReaders {
    *
    * @param close - closes the connection
    */
-  *slices(bytes: Uint8Array, close: () => void): Generator<Uint8Array, void, void> {
+  *slices(bytes: Answer, close: () => void): Generator<Uint8Array, void, void> {
     const reader = this.#add(bytes, close)
     try {
-      for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
-        if (at > 0) this.#noteProgress(reader)
-        yield bytes.length <= SLICE_BYTES ? bytes : bytes.subarray(at, at + SLICE_BYTES)
-      }
+      for (const piece of bytes instanceof Uint8Array ? [bytes] : bytes.pieces)
+        for (let at = 0; at < piece.length; at += SLICE_BYTES) {
+          yield piece.length <= SLICE_BYTES ? piece : piece.subarray(at, at + SLICE_BYTES)
+          this.#noteProgress(reader)
+        }
     } finally {
       this.#remove(reader)
     }
   }
 
-  #add(bytes: Uint8Array, close: () => void): Reader {
+  #add(bytes: Answer, close: () => void): Reader {
     const reader = { bytes, close, movedAtMs: performance.now() }
     const sharing = this.#readersOf.get(bytes) ?? 0
     this.#readers.add(reader)

@@ -1,9 +1,10 @@
 /** The handlers for the agent process itself: stop it, and get the OpenAPI document of its API. */
-import { openapi } from '@hivemind/api/openapi'
+import { openapiSteps } from '@hivemind/api/openapi'
+import { runInSlices } from '../../../os/slices.ts'
 import { type HandlersOf, one } from '../../call/call.ts'
 
 /** The OpenAPI document by the agent's version. It is built on the first request. */
-const documents = new Map<string, { openapi: string }>()
+const documents = new Map<string, Promise<object>>()
 
 export const handlers: HandlersOf<'agent'> = {
   'agent-stop'(call) {
@@ -13,10 +14,10 @@ export const handlers: HandlersOf<'agent'> = {
     return answer
   },
 
-  openapi({ node }) {
+  async openapi({ node }) {
     const { version } = node.agentStatus()
-    const document = documents.get(version) ?? (openapi(version) as { openapi: string })
-    documents.set(version, document)
-    return document
+    return (await documents.getOrInsertComputed(version, () => runInSlices(openapiSteps(version)))) as {
+      openapi: string
+    }
   }
 }

@@ -2,37 +2,40 @@
 import type { KeyClaim as ApiKeyClaim } from '@hivemind/api'
 import { errorOf } from '@hivemind/api/internal'
 import { HivemindError, parseSelector, selects } from '@hivemind/base'
-import { claimsOf, type KeyClaim } from '@hivemind/control'
+import { claimsOf, type KeyClaim, type Resource } from '@hivemind/control'
+import { forEachInSlices } from '../../../os/slices.ts'
 import { timeText } from '../../../os/time.ts'
-import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'keys'> = {
-  'key-list'(call) {
+  async 'key-list'(call) {
     const { family, holder, selector: text = '' } = call.query
     const selector = parseSelector(text)
-    const { resources } = call.node.control()
-    const isChosen = ({ resource }: KeyClaim): boolean => {
-      const tags = resources.get(resource)?.tags
-      return selector.length === 0 || (tags !== undefined && selects(selector, tags))
-    }
-    const shown = keyOf(call)
+    const { keys, resources } = call.node.control()
+    // Claims and resources are replaced and never changed, so these copies keep the present state.
+    const [claims, all] = [[...keys.values()], [...resources.values()]]
+    const envelope = list(call, 'KeyList', [])
+    const byId = new Map<string, Resource>()
     const start = `${family ?? ''}-`
-    const found = [...call.node.control().keys.values()]
-      .filter(claim => (family === undefined || claim.id.startsWith(start)) && isChosen(claim))
-      .map(shown)
-    return list(
-      call,
-      'KeyList',
-      found.filter(one => holder === undefined || one.holder === holder || one.resource === holder)
-    )
+    const chosen: KeyClaim[] = []
+    await forEachInSlices(all, one => byId.set(one.id, one))
+    await forEachInSlices(claims, claim => {
+      const resource = byId.get(claim.resource)
+      const isHeld = holder === undefined || claim.resource === holder || holderOf(claim, resource) === holder
+      const isSelected = selector.length === 0 || (resource !== undefined && selects(selector, resource.tags))
+      if (isHeld && isSelected && (family === undefined || claim.id.startsWith(start))) chosen.push(claim)
+    })
+    const items = chosen.values().map(claim => keyOf(claim, byId.get(claim.resource)))
+    return { ...envelope, items }
   },
 
   async 'key-show'(call) {
     const { key } = call.params
     if (claimsOf(call.node.control(), key).length === 0) await catchUp(call)
     const [found] = claimsOf(call.node.control(), key)
-    if (found !== undefined) return one(call, 'KeyClaim', keyOf(call)(found))
+    if (found !== undefined)
+      return one(call, 'KeyClaim', keyOf(found, call.node.control().resources.get(found.resource)))
     throw new HivemindError(
       errorOf('HIVE_NOT_FOUND', `no resource or role holds key ${key}`, { hint: 'List them: hivemind key list.' })
     )
@@ -56,16 +59,13 @@ export const handlers: HandlersOf<'keys'> = {
   }
 }
 
-function keyOf({ node }: Pick<Call<'key-list'>, 'node'>): (claim: KeyClaim) => ApiKeyClaim {
-  const { resources } = node.control()
-  return ({ id, resource, holder, index, at }) => {
-    const found = resources.get(resource)
-    return {
-      key: id,
-      resource: resource === '' ? null : resource,
-      index,
-      at: timeText(at),
-      holder: found === undefined ? holder : `${found.kind}/${found.name}`
-    }
-  }
-}
+const holderOf = ({ holder }: KeyClaim, resource: Resource | undefined): string =>
+  resource === undefined ? holder : `${resource.kind}/${resource.name}`
+
+const keyOf = (claim: KeyClaim, resource: Resource | undefined): ApiKeyClaim => ({
+  key: claim.id,
+  resource: claim.resource === '' ? null : claim.resource,
+  index: claim.index,
+  at: timeText(claim.at),
+  holder: holderOf(claim, resource)
+})

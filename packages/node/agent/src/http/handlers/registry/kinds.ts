@@ -49,7 +49,7 @@ function requireKind({ node }: AnyCall, name: string): Kind {
 }
 
 function kindOf({ node }: AnyCall, { id, role, schema, revision, changedIndex, changedAt }: Kind): ApiKind {
-  const resources = [...node.control().resources.values()].filter(({ kind }) => kind === id).length
+  const resources = node.control().idsByKind.get(id)?.size ?? 0
   return {
     name: id,
     schema: schema as unknown as ApiKind['schema'],

@@ -11,13 +11,21 @@ import {
   selects,
   type Tags
 } from '@hivemind/base'
-import { type Control, PERSON_KIND, type Resource, tokensEndingWith } from '@hivemind/control'
+import {
+  type Control,
+  childrenOf,
+  PERSON_KIND,
+  type Resource,
+  resourcesOfKind,
+  tokensEndingWith
+} from '@hivemind/control'
 import { ROLE_SHARES } from '../../../calls/shares.ts'
 import { timeText } from '../../../os/time.ts'
+import type { Applied } from '../../../status/local-node.ts'
 import { checkDraft, checkOperation } from '../../auth/authorisation.ts'
 import { grantsAccess, removeAccess } from '../../call/access-removal.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
-import { findMember, resourceNamed } from '../../call/lookups.ts'
+import { findMember, resourceNamed, resourcesNamed } from '../../call/lookups.ts'
 import { observationsOf } from '../../call/observations.ts'
 import { admitRemoval, admitWrite, checkWriteLosses, type ResourceDraft } from '../../call/resource-admission.ts'
 import {
@@ -39,19 +47,22 @@ export const handlers: HandlersOf<'resources'> = {
     const { kind, selector: text = '', inherited, parent } = call.query
     const selector = parseSelector(text)
     const above = parent === undefined ? undefined : parentId(call, parent)
-    const tagsOf = inherited === 'true' ? inheritedTags(call.node.control()) : (one: Resource): Tags => one.tags
-    const found = [...call.node.control().resources.values()].filter(
-      one =>
-        (kind === undefined || one.kind === kind) &&
-        (above === undefined || one.parent === above) &&
-        selects(selector, tagsOf(one))
-    )
-    return list(call, 'ResourceList', found.map(resourceOf(call)))
+    const control = call.node.control()
+    const candidates = candidatesOf(control, kind, above)
+    // Resources are replaced and never changed, so these keep the present state while the list is made.
+    const ancestors = ancestorsOf(control, candidates)
+    const isInherited = inherited === 'true' && selector.length > 0
+    const tagsOf = isInherited ? inheritedTags(ancestors, new Map(control.members)) : (one: Resource): Tags => one.tags
+    const found = candidates.values().filter(one => selects(selector, tagsOf(one)))
+    return list(call, 'ResourceList', found.map(resourceOf(call, ancestors)))
   },
 
   async 'resource-show'(call) {
     const found = await findResource(call, call.params.name)
-    return one(call, 'Resource', { ...resourceOf(call)(found), observed: await observationsOf(call, found) })
+    return one(call, 'Resource', {
+      ...resourceOf(call, call.node.control().resources)(found),
+      observed: await observationsOf(call, found)
+    })
   },
 
   async 'resource-create'(call) {
@@ -144,18 +155,34 @@ export const handlers: HandlersOf<'resources'> = {
   }
 }
 
+type ResourcesById = ReadonlyMap<string, Resource>
+
+function candidatesOf(control: Applied, kind: string | undefined, parent: string | undefined): readonly Resource[] {
+  if (parent !== undefined) return childrenOf(control, parent).filter(one => kind === undefined || one.kind === kind)
+  return kind === undefined ? [...control.resources.values()] : resourcesOfKind(control, kind)
+}
+
+function ancestorsOf({ resources }: Applied, found: readonly Resource[]): ResourcesById {
+  const ancestors = new Map<string, Resource>()
+  for (let { parent } of found)
+    while (parent !== '' && !ancestors.has(parent)) {
+      const above = resources.get(parent)
+      if (above === undefined) break
+      ancestors.set(parent, above)
+      parent = above.parent
+    }
+  return ancestors
+}
+
 /** Tags of a resource together with those of its parents; the nearest wins. */
-function inheritedTags({ resources, members }: Pick<Control, 'resources' | 'members'>): (one: Resource) => Tags {
-  const known = new Map<string, Tags>()
-  const tagsOf = (one: Resource): Tags => {
-    const before = known.get(one.id)
-    if (before !== undefined) return before
-    const above = resources.get(one.parent)
-    const parentMember = members.get(one.parent as NodeId)
-    const tags = { ...(above === undefined ? parentMember?.tags : tagsOf(above)), ...one.tags }
-    known.set(one.id, tags)
-    return tags
-  }
+function inheritedTags(ancestors: ResourcesById, members: Control['members']): (one: Resource) => Tags {
+  const known = new Map<string, Tags | undefined>()
+  const tagsBelow = (parent: string): Tags | undefined =>
+    known.getOrInsertComputed(parent, () => {
+      const above = ancestors.get(parent)
+      return above === undefined ? members.get(parent as NodeId)?.tags : tagsOf(above)
+    })
+  const tagsOf = (one: Resource): Tags => (one.parent === '' ? one.tags : { ...tagsBelow(one.parent), ...one.tags })
   return tagsOf
 }
 
@@ -234,11 +261,11 @@ function requireResource(call: Pick<AnyCall, 'node'>, name: string): Resource {
 }
 
 /** Find by id, then by KIND/NAME, then by name alone, which several kinds may have. */
-function lookUp(control: Pick<Control, 'resources' | 'keys'>, text: string): readonly Resource[] {
+function lookUp(control: Applied, text: string): readonly Resource[] {
   const byId = control.resources.get(text)
   if (byId !== undefined) return [byId]
   const [kind = '', name] = text.split('/')
-  if (name === undefined) return [...control.resources.values()].filter(one => one.name === text)
+  if (name === undefined) return resourcesNamed(control, text)
   const found = resourceNamed(control, kind, name)
   return found === undefined ? [] : [found]
 }
@@ -253,11 +280,10 @@ async function findParentId(call: AnyCall, text: string): Promise<string> {
   return findMember(call, text)?.id ?? (await findResource(call, text)).id
 }
 
-function resourceOf(call: Pick<AnyCall, 'node'>): (resource: Resource) => ApiResource {
-  const { resources } = call.node.control()
+function resourceOf(call: Pick<AnyCall, 'node'>, parents: ResourcesById): (resource: Resource) => ApiResource {
   const memberNames = new Map<string, string>(call.node.view().members.map(({ id, name }) => [id, name]))
   return ({ createdAt, changedAt, definition, tags, keys, claims = [], ...rest }) => {
-    const above = resources.get(rest.parent)
+    const above = parents.get(rest.parent)
     return {
       ...rest,
       definition: definition as ApiResource['definition'],
