@@ -75,7 +75,7 @@ export interface ReplyHead {
 /** Handles one route. A `Streamed` answer is sent piece by piece, every other one as JSON or text. */
 type Handler<Name extends RouteName> = (call: Call<Name>) => Answered<Name> | Promise<Answered<Name>>
 type Answered<Name extends RouteName> = Reply<Name> | Lazy<Reply<Name>> | Streamed
-/** A list whose items are made in slices while it is sent. They must come from one state, whatever is applied meanwhile. */
+/** A list whose items are made later, in slices. They must come from one state, whatever is applied meanwhile. */
 type Lazy<List> = List extends { readonly items: ReadonlyArray<infer Item> }
   ? Omit<List, 'items'> & { readonly items: IteratorObject<Item> }
   : never
