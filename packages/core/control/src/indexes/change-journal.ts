@@ -27,12 +27,21 @@ export interface JournalPosition {
   readonly count: number
 }
 
-/** Ids of the resources that changed since a position, or were removed; of all resources if that is not known. */
+/** Whether the journal still has all changes since a position. */
+export const hasChangesSince = (
+  journal: ChangeJournal,
+  position: JournalPosition | null
+): position is JournalPosition => position?.journal === journal && journal.count - position.count <= CHANGES_KEPT
+
+/**
+ * Ids of the resources that changed since a position, or were removed. If that is not known, they are those of all
+ * present resources, so a watcher must also look at the ones that it knew.
+ */
 export function resourcesSince(
   { changedResources: journal, resources }: Pick<Control, 'changedResources' | 'resources'>,
   position: JournalPosition | null
 ): Iterable<string> {
-  if (position?.journal !== journal || journal.count - position.count > CHANGES_KEPT) return resources.keys()
+  if (!hasChangesSince(journal, position)) return resources.keys()
   const ids = new Set<string>()
   for (let nth = position.count; nth < journal.count; nth++) ids.add(journal.ids[nth % CHANGES_KEPT] as string)
   return ids

@@ -12,6 +12,7 @@ import {
   type Control,
   type Failure,
   fenceOf,
+  hasChangesSince,
   hasData,
   isUnreachable,
   type JournalPosition,
@@ -157,16 +158,18 @@ export class StateUpdates {
     const changes: Changes<ResourcePut> = { put: [], drop: [] }
     if (kinds.length === 0) return changes
     const { changedResources: journal } = control
-    if (this.#position?.journal !== journal) for (const id of this.#resources.keys()) this.#unchecked.add(id)
-    if (this.#position?.journal !== journal || this.#position.count !== journal.count) {
+    const isWatched = ({ kind }: Resource): boolean => kinds.includes(kind) || kinds.includes('*')
+    if (!hasChangesSince(journal, this.#position)) {
+      for (const id of this.#resources.keys()) this.#unchecked.add(id)
+      for (const resource of control.resources.values()) if (isWatched(resource)) this.#unchecked.add(resource.id)
+    } else if (this.#position.count !== journal.count)
       for (const id of resourcesSince(control, this.#position)) this.#unchecked.add(id)
-      this.#position = { journal, count: journal.count }
-    }
+    this.#position = { journal, count: journal.count }
     for (const id of this.#unchecked) {
       if (isFull(changes)) return changes
       this.#unchecked.delete(id)
       const resource = control.resources.get(id)
-      if (resource === undefined || !(kinds.includes('*') || kinds.includes(resource.kind))) {
+      if (resource === undefined || !isWatched(resource)) {
         if (this.#resources.delete(id)) changes.drop.push(id)
       } else if (this.#resources.get(id) !== resource) {
         this.#resources.set(id, resource)

@@ -85,6 +85,18 @@ t.test('after any writes, and after a snapshot, the role has exactly the watched
   )
 })
 
+t.test('a role that has missed more writes than the journal keeps still learns of a removal', async t => {
+  const control = start()
+  put(control, resource('R1', 'site'))
+  const updates = new StateUpdates()
+  const rows = new Map<string, ResourceRow>()
+  receive(updates, control, rows)
+  remove(control, 'R1')
+  for (let at = 0; at < 5_000; at++) put(control, resource(`V${at}`, 'vm'))
+  receive(updates, control, rows)
+  t.strictSame([...rows.keys()], [])
+})
+
 t.test('a recovery begins another log, and a new epoch does not', async t => {
   const control = start()
   const updates = new StateUpdates()
