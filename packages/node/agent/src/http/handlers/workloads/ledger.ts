@@ -19,9 +19,12 @@ export const handlers: HandlersOf<'ledger'> = {
         .map(target => ledgerRowOf(control, task, target))
     const rows = [...control.tasks.values()]
       .sort((one, other) => one.addedIndex - other.addedIndex)
-      .flatMap(rowsOf)
+      .reverse()
+      .values()
+      .flatMap(task => rowsOf(task).toReversed())
       .filter(row => (state ?? row.state) === row.state)
-    const shown = await withTaskErrors(call, rows.slice(-limit))
+      .take(limit)
+    const shown = await withTaskErrors(call, rows.toArray().reverse())
     const isRemote = member !== undefined && shown.some(hasWithheldError)
     const ofVoter = isRemote ? await replyOfVoter('ledger-list', call) : null
     return list(call, 'LedgerRowList', withErrorsOf(ofVoter?.items, shown))

@@ -56,10 +56,11 @@ export const handlers: HandlersOf<'tasks'> = {
       )
       .sort((one, other) => rank(one) - rank(other))
       .slice(-limit)
+    const queues = queuesOf(control)
     return list(
       call,
       'TaskList',
-      found.map(task => taskOf(control, task))
+      found.map(task => taskOf(control, task, queues))
     )
   },
 
@@ -205,7 +206,26 @@ function requireTask({ tasks }: Applied, id: string): Task {
   )
 }
 
-function taskOf(control: Applied, task: Task): ApiTask {
+/** The unfinished tasks of a queue, and the first one that has failed and blocks it. */
+interface Queue {
+  readonly pending: Applied['pending']
+  blocking?: Task
+}
+
+/** A list finds these once, because a search for each of its tasks would take quadratic time. */
+function queuesOf({ tasks, pending }: Applied): ReadonlyMap<string, Queue> {
+  const queues = new Map<string, Queue>()
+  for (const [id, open] of pending) {
+    const task = tasks.get(id)
+    if (task === undefined || task.queue === '') continue
+    const queue = queues.getOrInsertComputed(task.queue, (): Queue => ({ pending: new Map() }))
+    queue.pending.set(id, open)
+    if (blocksQueue(task)) queue.blocking ??= task
+  }
+  return queues
+}
+
+function taskOf(control: Applied, task: Task, queues?: ReadonlyMap<string, Queue>): ApiTask {
   const { id, targets, addedAt, endedAt, endedIndex, order: _order, input, ...rest } = task
   const counts: Record<TargetState, number> = { waiting: 0, begun: 0, done: 0, failed: 0, gone: 0, cancelled: 0 }
   for (const target of targets) counts[targetStateOf(control, task, target)]++
@@ -215,7 +235,7 @@ function taskOf(control: Applied, task: Task): ApiTask {
     input: { ...input } as ApiTask['input'],
     targets: counts,
     open: task.state === 'open' ? openTargets(control, id).size : 0,
-    waitsFor: waitsFor(control, task, counts),
+    waitsFor: waitsFor(control, task, counts, queues),
     addedAt: timeText(addedAt),
     endedIndex,
     endedAt: endedIndex === 0 ? null : timeText(endedAt)
@@ -223,11 +243,19 @@ function taskOf(control: Applied, task: Task): ApiTask {
 }
 
 /** Why an open task is not running, as text that follows the words "waits for"; empty if it runs or has ended. */
-function waitsFor(control: Applied, task: Task, counts: Record<TargetState, number>): string {
+function waitsFor(
+  control: Applied,
+  task: Task,
+  counts: Record<TargetState, number>,
+  queues?: ReadonlyMap<string, Queue>
+): string {
   if (task.state !== 'open' || counts.begun > 0) return ''
   if (!control.roles.has(task.role)) return `role ${task.role} to be enabled`
   const open = [...openTargets(control, task.id)]
-  if (!open.some(target => isNext(control, task, target))) return turnText(control, task)
+  const queue = task.queue === '' ? undefined : (queues ?? queuesOf(control)).get(task.queue)
+  const ofQueue = queue && { ...control, pending: queue.pending }
+  if (ofQueue !== undefined && !open.some(target => isNext(ofQueue, task, target)))
+    return turnText(task, queue?.blocking)
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   const away = open.filter(target => target !== ANY_HOLDER && isUnreachable(control, target)) as NodeId[]
   if (away.length === open.length) return `${away.slice(0, 5).map(nameOf).join(', ')} to be back`
@@ -236,11 +264,8 @@ function waitsFor(control: Applied, task: Task, counts: Record<TargetState, numb
 }
 
 /** A failed task that blocks its queue needs an operator, so name it. */
-function turnText({ tasks, pending }: Applied, { queue, order }: Task): string {
-  const blocking = [...pending.keys()]
-    .map(id => tasks.get(id))
-    .find(other => other !== undefined && other.queue === queue && other.order < order && blocksQueue(other))
-  return blocking === undefined
+function turnText({ queue, order }: Task, blocking: Task | undefined): string {
+  return blocking === undefined || blocking.order >= order
     ? `its turn in queue ${queue}`
     : `${blocking.id}, which failed and blocks queue ${queue} until it is retried or cancelled`
 }
