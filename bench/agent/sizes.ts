@@ -8,7 +8,7 @@
  */
 import { mkdirSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { enterOwnNetwork, expectOk, freePort, Site } from '../../test/rig/index.ts'
+import { enterOwnNetwork, expectOk, freePort, runSystem, Site } from '../../test/rig/index.ts'
 import { monitoredLaunch } from '../measure/clusters.ts'
 import { loadAverageText } from '../measure/comparison.ts'
 import { allCalls } from './sizes/calls.ts'
@@ -32,6 +32,7 @@ const { values } = parseArgs({
   }
 })
 enterOwnNetwork()
+runSystem('ip', 'link', 'set', 'lo', 'up')
 
 interface Result {
   readonly costs: ReadonlyMap<string, Cost>
