@@ -9,8 +9,8 @@ export const AGENT: readonly Mutant[] = [
     rows: ['RF1', 'D1'],
     file: 'storage/log-lane.ts',
     bug: 'a vote or acknowledgement is sent before the write before it is durable',
-    text: '    if (this.#queue.length === 0) return this.#options.perform(effect)\n    this.#queue.push(',
-    becomes: '    if (this.#queue.length >= 0) return this.#options.perform(effect)\n    this.#queue.push('
+    text: '    if (last === -1) return this.#options.perform(effect)\n',
+    becomes: '    if (last >= -1) return this.#options.perform(effect)\n'
   },
   {
     id: 'agent-lane-one-write-for-all',

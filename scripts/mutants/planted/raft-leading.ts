@@ -328,6 +328,14 @@ const LEADING: readonly Mutant[] = [
     becomes: ' || diskTimeoutOf(raft) < 0)\n'
   },
   {
+    id: 'raft-slow-disk-waits-for-ever',
+    rows: ['RF19'],
+    file: 'slow-disks.ts',
+    bug: 'the timeout for a slow disk grows without a limit',
+    text: 'times.diskTimeoutTicksMax ?? 0',
+    becomes: 'times.diskTimeoutTicksMax === undefined ? 0 : Infinity'
+  },
+  {
     id: 'raft-hung-disk-campaigns',
     rows: ['RF19'],
     file: 'role.ts',

@@ -94,9 +94,8 @@ const VOTING: readonly Mutant[] = [
     rows: ['RF8'],
     file: 'election/campaign.ts',
     bug: 'votes are counted without checking that they come from voters',
-    text: '  if (hasQuorum(configuration, id => raft.votes.get(id) === true)) return winElection(raft, ready)\n',
-    becomes:
-      '  if ([...raft.votes.values()].filter(Boolean).length > configuration.voters.length / 2) return winElection(raft, ready)\n'
+    text: 'hasQuorum(configurationOf(log), id => votes.get(id) === true)',
+    becomes: '[...votes.values()].filter(Boolean).length > configurationOf(log).voters.length / 2'
   },
   {
     id: 'raft-learner-campaigns',

@@ -171,6 +171,12 @@ export const TIMES = {
    * for 150 ms, short enough for writes to continue 300 ms after a leader failed.
    */
   electionTicksMin: ticks(11),
+  /**
+   * After a failed election a candidate waits so long for votes, and then twice as long each time. On slow disks every
+   * attempt takes two flushes, however soon the candidate gives up, so smaller steps would only waste attempts.
+   */
+  backoffTicks: ticks(75),
+  backoffTicksMax: ticks(400),
   /** A leader without a quorum steps down, after twice the election timeout. */
   quorumTimeoutTicks: ticks(22),
   /**
@@ -180,6 +186,8 @@ export const TIMES = {
   slackTicksMax: ticks(50),
   /** A leader whose disk hangs steps down. A busy disk may take half a second for a sync. */
   diskTimeoutTicks: ticks(75),
+  /** A leader whose disk is slow waits longer for it, but at most so long. */
+  diskTimeoutTicksMax: ticks(250),
   /**
    * Minimum interval of messages that only carry a new commit index. With sparse writes followers learn it at once;
    * in a stream of writes it travels with the next append.

@@ -1,8 +1,8 @@
 /**
  * Every effect of a node, for the runtime to perform.
  *
- * Pure. Effects in the `log` lane are performed in order, each after every earlier `persist` is durable. Effects in the
- * `early` lane may be performed at once.
+ * Pure. Effects in the `log` lane are performed in order, each after every earlier `persist` is durable; `mayOvertake`
+ * has the only exception. Effects in the `early` lane may be performed at once.
  */
 import type { ErrorDetails, Index, NodeId, Term } from '@hivemind/base'
 import type { ControlSnapshot, Envelope, Outcome } from '@hivemind/control'
@@ -111,6 +111,17 @@ export type Effect =
       readonly message: string
       readonly fields: Readonly<Record<string, unknown>>
     }
+
+/**
+ * Whether an effect in the log lane need not wait for an earlier one. Applied entries wait for their own write, but not
+ * for those of later entries. On a busy disk that would hold them back from readers and members for two more flushes.
+ */
+export function mayOvertake(effect: Effect, earlier: Effect): boolean {
+  if (effect.type !== 'applied') return false
+  if (earlier.type !== 'persist') return earlier.type === 'send'
+  const { hard, truncateFrom, entries } = earlier
+  return hard === null && truncateFrom === null && (entries[0]?.index ?? 0) > (effect.rows.at(-1)?.entry.index ?? 0)
+}
 
 /** What Raft decided and the node has yet to carry out (replication/raft-decisions.ts). It never leaves the package. */
 export interface RaftDecision {

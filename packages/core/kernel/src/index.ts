@@ -21,7 +21,7 @@ export {
 } from './consensus/known-leader.ts'
 export { type LagCause, lagFact, reportedLag } from './consensus/lag-reports.ts'
 export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
-export type { AppliedRow, Effect, Peer } from './effect.ts'
+export { type AppliedRow, type Effect, mayOvertake, type Peer } from './effect.ts'
 export { errors } from './errors.ts'
 export type * from './input.ts'
 export { isRoleBlocked } from './join/readiness.ts'

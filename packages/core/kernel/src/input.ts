@@ -43,6 +43,8 @@ export type Input =
   | { readonly type: 'join-failed'; readonly id: number; readonly error: ErrorDetails }
   /** The log is durable through `index`, whose entry has `term`. */
   | { readonly type: 'persisted'; readonly index: Index; readonly term: Term }
+  /** A slow flush of the log has ended. Some writes need several, such as the first one in a segment. */
+  | { readonly type: 'flushed' }
   /** Entries of a pull: without a gap, with a valid hash chain, and signed if the `pull` effect said so. */
   | { readonly type: 'pulled'; readonly pull: number; readonly entries: readonly Entry[] }
   /** A status message from the upstream member. */

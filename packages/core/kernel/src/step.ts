@@ -125,6 +125,7 @@ function dispatch(kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effec
     case 'join-failed':
       return kernel.phase === 'joining' ? handleJoinFailure(kernel, input.error, effects) : undefined
     case 'persisted':
+    case 'flushed':
       return kernel.mode === 'raft' ? stepRaft(kernel, input, effects) : undefined
     case 'pulled':
       return handlePulledEntries(kernel, input.pull, input.entries, effects)

@@ -28,7 +28,7 @@ const RECENT_FADE_TICKS = 32
 /** A recent delay confirms one that is up to so many times as long. */
 const CONFIRM_FACTOR = 2
 /** A timeout is at least so many times as long as the worst delay. */
-const DELAY_FACTOR = 3
+export const DELAY_FACTOR = 3
 
 const slackMax = ({ times }: Raft): number => times.slackTicksMax ?? 0
 
@@ -37,7 +37,9 @@ export function fadeDelays(raft: Raft, count: number): void {
   raft.tickDelay = Math.max(0, raft.tickDelay - count / FADE_TICKS)
   raft.recentDelay = Math.max(0, raft.recentDelay - count / RECENT_FADE_TICKS)
   const { leaderState } = raft
-  if (leaderState !== null) leaderState.replyDelay = Math.max(0, leaderState.replyDelay - count / FADE_TICKS)
+  if (leaderState === null) return
+  leaderState.replyDelay = Math.max(0, leaderState.replyDelay - count / FADE_TICKS)
+  leaderState.flushTicks = Math.max(0, leaderState.flushTicks - count / FADE_TICKS)
 }
 
 /** A tick came after `missed` others that were not delivered. */

@@ -70,7 +70,7 @@ export type Message =
        * receiver may have another entry there. Leaders before 0.1.8 do not send it.
        */
       readonly leaderCommit?: Index
-      /** The members that reply, but store no entries (replication/stalled-members.ts). Absent if there are none. */
+      /** The members that store no entries (replication/stalled-members.ts). Absent if there are none. */
       readonly stalled?: readonly NodeId[]
     }
   /** `lease` is that of the heartbeat when the follower grants it, else 0. */
@@ -109,6 +109,8 @@ export type Input =
   | { readonly type: 'transfer'; readonly to: NodeId | null; readonly id?: number }
   /** This node's disk has the log through `index`. Ignored unless the entry there still has that `term`. */
   | { readonly type: 'persisted'; readonly index: Index; readonly term: Term }
+  /** A slow flush has ended, so the disk does not hang. Some writes need several before they are `persisted`. */
+  | { readonly type: 'flushed' }
   /** The last connection to `peer` closed. That alone starts no election: the network may have caused it. */
   | { readonly type: 'peer-closed'; readonly peer: NodeId }
   | { readonly type: 'peer-opened'; readonly peer: NodeId }

@@ -35,6 +35,7 @@ export function enterTerm(raft: Raft, term: Term): void {
   raft.term = term
   raft.votedFor = null
   raft.transfersOver = 0
+  raft.elections++
 }
 
 /**
@@ -57,6 +58,7 @@ export function becomeFollower(raft: Raft, ready: Ready, term: Term, leader: Nod
   extendElectionTimeout(raft, extension)
   raft.closedPeers.delete(leader) // Its message arrived, so there is a connection.
   raft.startupPeers = null
+  raft.elections = 0
 }
 
 function stopLeading(raft: Raft, ready: Ready): void {

@@ -56,6 +56,7 @@ export function start(options: StartOptions): Raft {
     timeoutExtension: ticks(0),
     tickDelay: 0,
     recentDelay: 0,
+    elections: 0,
     votes: new Map(),
     closedPeers: new Set(),
     startupPeers: leaderExpected ? null : new Set(),

@@ -60,6 +60,8 @@ export interface RaftTimes {
    * follower ignores other candidates.
    */
   readonly electionTicksMin: Ticks
+  /** How long a candidate waits for votes after one failed election, and at most (slow-disks.ts). Default: as usual. */
+  readonly backoff?: { readonly firstTicks: Ticks; readonly ticksMax: Ticks }
   /**
    * How long a leader may serve reads after a quorum granted it a lease: at most half of `electionTicksMin`. 0 or
    * absent turns leases off, and each round of reads asks a quorum.
@@ -70,11 +72,10 @@ export interface RaftTimes {
    * `electionTicksMin`.
    */
   readonly quorumTimeoutTicks?: Ticks
-  /**
-   * A leader steps down when its disk acknowledged nothing for so long. Default: the quorum timeout. Choose a longer
-   * time where all voters have slow disks, since another leader would be no faster.
-   */
+  /** A leader steps down when its disk acknowledged nothing for so long. Default: the quorum timeout. */
   readonly diskTimeoutTicks?: Ticks
+  /** On slow disks that timeout grows, up to this (slow-disks.ts). Default: it stays as it is. */
+  readonly diskTimeoutTicksMax?: Ticks
   /** A member that replies but acknowledges no entry for so long is stalled. Default: none ever is. */
   readonly stallTicks?: Ticks
   /**
@@ -169,6 +170,10 @@ export interface LeaderState {
   activeAt: Ticks
   /** Ticks since this node's disk last acknowledged a write; 0 when nothing is pending. */
   diskStallTicks: Ticks
+  /** Ticks with uncommitted entries since the commit index last rose. */
+  commitStallTicks: Ticks
+  /** How long a flush took at the worst; it fades. See slow-disks.ts. */
+  flushTicks: number
   /** How late a member's reply was at the worst; it fades. */
   replyDelay: number
   /** Payload bytes of uncommitted entries. */
@@ -208,6 +213,8 @@ export interface Raft {
   tickDelay: number
   /** The same for the last seconds, whether or not another late tick has confirmed it. */
   recentDelay: number
+  /** How often this node has entered a term since it last knew a leader. */
+  elections: number
   /** Replies to this node's (pre-)campaign. */
   readonly votes: Map<NodeId, boolean>
   /** Peers whose connection is closed. */

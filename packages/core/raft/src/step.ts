@@ -3,7 +3,7 @@
  *
  * Pure. Time is the input `tick`, randomness a generator in the state, and I/O the list of effects.
  */
-import { type Index, index, type NodeId, type Term, ticks, term as toTerm } from '@hivemind/base'
+import { type Index, index, type NodeId, type Term, term as toTerm } from '@hivemind/base'
 import type { Effect } from './effect.ts'
 import { campaign, countVote } from './election/campaign.ts'
 import { handleLogTail } from './election/candidate-catch-up.ts'
@@ -22,6 +22,7 @@ import { finishRepair } from './replication/log-repair.ts'
 import { readIndex } from './replication/read-index.ts'
 import { compactLog, handleSnapshotInstalled, handleSnapshotOffer } from './replication/snapshot.ts'
 import { becomeFollower, isElectable, isSticky } from './role.ts'
+import { recordFlush } from './slow-disks.ts'
 import type { Raft } from './state.ts'
 import { checkElectionTimeout, tick } from './tick.ts'
 
@@ -54,6 +55,8 @@ function perform(raft: Raft, ready: Ready, input: Input): void {
       return transferLeadership(raft, ready, input.to, input.id)
     case 'persisted':
       return handlePersisted(raft, ready, input.index, input.term)
+    case 'flushed':
+      return raft.leaderState === null ? undefined : recordFlush(raft.leaderState)
     case 'peer-closed':
       return handlePeerClosed(raft, input.peer)
     case 'peer-opened':
@@ -163,7 +166,7 @@ function handlePersisted(raft: Raft, ready: Ready, through: Index, term: Term): 
   raft.persisted = through
   const { leaderState } = raft
   if (leaderState === null) return checkElectionTimeout(raft, ready) // A campaign may have waited for the disk alone.
-  leaderState.diskStallTicks = ticks(0)
+  recordFlush(leaderState)
   if (term === raft.term) leaderState.termDurable = true
   advanceCommit(raft, ready, leaderState)
 }

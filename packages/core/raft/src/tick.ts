@@ -2,8 +2,8 @@
  * Timeouts: a follower's election timeout, a leader's heartbeats, and check-quorum. Raft 5.2; thesis 6.2.
  *
  * Pure. A leader steps down when no quorum has replied for `quorumTimeoutTicks` (longer on a busy machine, see
- * adaptive-timeout.ts), or when its own disk has acknowledged
- * nothing for `diskTimeoutTicks`. Its followers do not wait for that, so both may be longer than the election timeout.
+ * adaptive-timeout.ts), or when its own disk has acknowledged nothing for `diskTimeoutTicks` (longer on slow disks, see
+ * slow-disks.ts). Its followers do not wait for that, so both may be longer than the election timeout.
  * Both count ticks and wait for no I/O, so a hanging disk cannot keep a leader in office.
  *
  * Ticks that this node missed, because it was busy or stopped, bring the next heartbeat forward. They do not count as
@@ -11,8 +11,8 @@
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import { fadeDelays, recordLateTick, replySlack } from './adaptive-timeout.ts'
-import { preCampaign } from './election/campaign.ts'
-import { configurationOf, lastIndexOf } from './log.ts'
+import { campaignOnTimeout } from './election/campaign.ts'
+import { configurationOf } from './log.ts'
 import { proposeLeavingJoint } from './membership/membership-change.ts'
 import { hasQuorum } from './membership/quorum.ts'
 import type { Ready } from './ready.ts'
@@ -27,6 +27,7 @@ import { sendTimeoutNow } from './replication/leadership-transfer.ts'
 import { broadcastHeartbeat, offerSnapshot, sendCommitIndex } from './replication/sender.ts'
 import { countStalls } from './replication/stalled-members.ts'
 import { becomeFollower, mayCampaign } from './role.ts'
+import { countDiskStall, slowDiskTimeout } from './slow-disks.ts'
 import type { LeaderState, Raft } from './state.ts'
 
 /** See the input `tick` for `missed` and `awake`. */
@@ -42,7 +43,7 @@ export function tick(raft: Raft, ready: Ready, missed: number, awake: boolean): 
 /** After the election timeout, start a pre-campaign; a node that may not campaign forgets its leader. */
 export function checkElectionTimeout(raft: Raft, ready: Ready): void {
   if (raft.electionElapsed < raft.electionTimeout) return
-  if (mayCampaign(raft)) return preCampaign(raft, ready)
+  if (mayCampaign(raft)) return campaignOnTimeout(raft, ready)
   if (raft.role !== 'follower') return becomeFollower(raft, ready, raft.term, null)
   raft.leader = null
 }
@@ -53,13 +54,14 @@ export const quorumTimeoutOf = ({ times }: Raft): number => times.quorumTimeoutT
 export const checkQuorumTicks = (raft: Raft, leaderState: LeaderState, laterTicks = 0): number =>
   quorumTimeoutOf(raft) + replySlack(raft, leaderState, laterTicks)
 
-export const diskTimeoutOf = (raft: Raft): number => raft.times.diskTimeoutTicks ?? quorumTimeoutOf(raft)
+export const diskTimeoutOf = (raft: Raft): number =>
+  Math.max(raft.times.diskTimeoutTicks ?? quorumTimeoutOf(raft), slowDiskTimeout(raft))
 
 function tickLeader(raft: Raft, ready: Ready, leaderState: LeaderState, missed: number, awake: boolean): void {
   leaderState.ticks = ticks(leaderState.ticks + 1)
   countSilence(raft, leaderState, 1)
   countStalls(raft, leaderState)
-  leaderState.diskStallTicks = ticks(raft.persisted < lastIndexOf(raft.log) ? leaderState.diskStallTicks + 1 : 0)
+  countDiskStall(raft, leaderState)
   if (!isQuorumActive(raft, leaderState) || leaderState.diskStallTicks >= diskTimeoutOf(raft))
     return becomeFollower(raft, ready, raft.term, null)
 

@@ -20,6 +20,8 @@ import {
 export interface DiskFaults {
   /** Ticks until a sync is done. */
   readonly syncTicks: () => number
+  /** A sync of a slow disk has ended. */
+  readonly onSlowSync: () => void
   readonly syncFails: () => boolean
   /** What happens to a write: null (as asked), acknowledged but lost, or written elsewhere. */
   readonly writeFault: () => 'lost' | 'elsewhere' | null
@@ -53,6 +55,8 @@ export interface MountedDisk {
   faultyWrite: FaultyWrite | null
   now: number
   hangsUntil: number
+  /** Every sync takes so much longer. */
+  slowTicks: number
   isUp: boolean
 }
 
@@ -71,6 +75,7 @@ export function mount(device: SimulatedDisk, faults: DiskFaults, tick: number): 
     faultyWrite: null,
     now: tick,
     hangsUntil: 0,
+    slowTicks: 0,
     isUp: true
   }
   return mounted
@@ -167,16 +172,18 @@ export function completeFaultyWrite(mounted: MountedDisk): void {
 }
 
 /** Finish at once if the operation takes no time and no other is pending; otherwise in `advance`. */
-function afterTicks({ now, hangsUntil, pending }: MountedDisk, ticks: number, act: () => void): Promise<void> {
-  if (ticks === 0 && now >= hangsUntil && pending.length === 0) {
+function afterTicks(mounted: MountedDisk, ticks: number, act: () => void): Promise<void> {
+  const { now, hangsUntil, pending, slowTicks } = mounted
+  if (ticks + slowTicks === 0 && now >= hangsUntil && pending.length === 0) {
     act()
     return Promise.resolve()
   }
   return new Promise(resolve =>
     pending.push({
-      dueAt: now + ticks,
+      dueAt: now + ticks + slowTicks,
       done: () => {
         act()
+        if (slowTicks > 0) mounted.faults.onSlowSync()
         resolve()
       }
     })

@@ -60,6 +60,6 @@ export const REGRESSIONS: readonly Known[] = [
 export const RARE: readonly Known[] = [
   kernel(94, 'two nodes join with a single-use token, and the second is fenced'),
   kernel(56, "a peer tells a voter what it had on disk before it knows of the voter's last start"),
-  kernel(34, 'a voter whose disk was emptied joins again under its old key, and is fenced'),
+  kernel(44, 'a voter whose disk was emptied joins again under its old key, and is fenced'),
   kernel(36, 'a bit flips on the disk of a node that is down')
 ]

@@ -198,6 +198,7 @@ t.test('a node that is behind calls no answer current, and one that has caught u
   for (const what of [
     'disks that hung for long',
     'disks that were full for long',
+    'disks that were slow for long',
     'processes that were frozen for long',
     'nodes that were down for long',
     'outdated answers of nodes that know a leader',

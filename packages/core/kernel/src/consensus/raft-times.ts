@@ -14,8 +14,10 @@ const SPARSE_ENTRIES_PER_TICK = 5
 export const raftTimes = (leaseReads: boolean): RaftTimes => ({
   heartbeatTicks: TIMES.heartbeatTicks,
   electionTicksMin: TIMES.electionTicksMin,
+  backoff: { firstTicks: TIMES.backoffTicks, ticksMax: TIMES.backoffTicksMax },
   quorumTimeoutTicks: TIMES.quorumTimeoutTicks,
   diskTimeoutTicks: TIMES.diskTimeoutTicks,
+  diskTimeoutTicksMax: TIMES.diskTimeoutTicksMax,
   stallTicks: TIMES.behindTicks,
   commitTicks: TIMES.commitTicks,
   sparseEntriesPerTick: SPARSE_ENTRIES_PER_TICK,

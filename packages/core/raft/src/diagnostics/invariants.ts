@@ -12,7 +12,7 @@
  *  7. A leader tracks exactly the other members of its configuration. None has more entries than the leader, and the
  *     next entry for each comes after those it has.
  *  8. A leader's term begins with its own no-op in its log.
- *  9. A leader steps down in time when its disk hangs, and gives up a transfer in time.
+ *  9. A leader steps down in time when its disk hangs, however slow that was before, and gives up a transfer in time.
  * 10. A leader that is not a voter has an uncommitted change of the configuration: it leads only until that is
  *     committed.
  */

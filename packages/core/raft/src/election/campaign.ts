@@ -7,7 +7,7 @@
  * then the leader sends in the log lane (`termDurable`). Otherwise it could lead the same term twice after a crash,
  * with different entries at one index and term.
  */
-import { type NodeId, term as toTerm } from '@hivemind/base'
+import { type NodeId, ticks, term as toTerm } from '@hivemind/base'
 import { ownSlack } from '../adaptive-timeout.ts'
 import type { Message } from '../input.ts'
 import { configurationOf, lastIndexOf, lastTermOf } from '../log.ts'
@@ -16,10 +16,11 @@ import { hasQuorum } from '../membership/quorum.ts'
 import { type Ready, send } from '../ready.ts'
 import { becomeLeader } from '../replication/leader.ts'
 import { becomeFollower, enterTerm, extendElectionTimeout, resetElectionTimer } from '../role.ts'
+import { awaitsOtherCandidate, backOff } from '../slow-disks.ts'
 import type { Raft } from '../state.ts'
 
 /** Ask whether an election could be won, without a new term. Thesis 9.6. */
-export function preCampaign(raft: Raft, ready: Ready): void {
+function preCampaign(raft: Raft, ready: Ready): void {
   raft.role = 'pre-candidate'
   raft.leader = null
   raft.startupPeers = null
@@ -34,6 +35,7 @@ export function campaign(raft: Raft, ready: Ready, transfer: boolean): void {
   enterTerm(raft, toTerm(raft.term + 1))
   raft.votedFor = raft.self
   awaitVotes(raft)
+  backOff(raft)
   requestVotes(raft, ready, transfer)
 }
 
@@ -70,6 +72,14 @@ function winElection(raft: Raft, ready: Ready): void {
   else becomeLeader(raft, ready)
 }
 
+const hasWon = ({ log, votes }: Raft): boolean => hasQuorum(configurationOf(log), id => votes.get(id) === true)
+
+/** The election timeout has passed. A pre-candidate that has won was only waiting for another candidate. */
+export function campaignOnTimeout(raft: Raft, ready: Ready): void {
+  if (raft.role === 'pre-candidate' && awaitsOtherCandidate(raft) && hasWon(raft)) campaign(raft, ready, false)
+  else preCampaign(raft, ready)
+}
+
 /** Count a reply. Each voter counts once, even if the network repeats its reply. */
 export function countVote(
   raft: Raft,
@@ -81,8 +91,13 @@ export function countVote(
   if (pre && granted && term !== raft.term + 1) return
   if (raft.role !== (pre ? 'pre-candidate' : 'candidate')) return
   const configuration = configurationOf(raft.log)
+  const hadWon = hasWon(raft)
   raft.votes.set(from, granted)
-  if (hasQuorum(configuration, id => raft.votes.get(id) === true)) return winElection(raft, ready)
+  if (hasWon(raft)) {
+    if (!pre || !awaitsOtherCandidate(raft)) return winElection(raft, ready)
+    if (!hadWon) raft.electionTimeout = ticks(raft.electionElapsed + raft.times.heartbeatTicks)
+    return
+  }
   const canWin = hasQuorum(configuration, id => raft.votes.get(id) !== false)
   if (!canWin) becomeFollower(raft, ready, raft.term, null)
 }

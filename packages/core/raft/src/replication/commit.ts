@@ -6,7 +6,7 @@
  * While writes are sparse, followers learn it at once. In a stream they learn it with the next append, because a
  * message for each commit would double the messages of a write. They may then apply the last write one tick later.
  */
-import { type Index, index, invariant } from '@hivemind/base'
+import { type Index, index, invariant, ticks } from '@hivemind/base'
 import { configurationOf, lastIndexOf, sliceOf, termIn } from '../log.ts'
 import { changePending, isVoter, proposeLeavingJoint } from '../membership/membership-change.ts'
 import { quorumIndex } from '../membership/quorum.ts'
@@ -31,6 +31,7 @@ export function moveCommit(raft: Raft, to: Index): void {
   if (raft.leaderState !== null) {
     for (const entry of sliceOf(raft.log, raft.commit, to)) raft.leaderState.pendingBytes -= entry.payload.length
     countCommitted(raft, raft.leaderState, to - raft.commit)
+    raft.leaderState.commitStallTicks = ticks(0)
   }
   raft.commit = to
 }

@@ -40,6 +40,8 @@ export function becomeLeader(raft: Raft, ready: Ready): void {
     heartbeatInterval: raft.times.heartbeatTicks,
     activeAt: ticks(1),
     diskStallTicks: ticks(0),
+    commitStallTicks: ticks(0),
+    flushTicks: 0,
     replyDelay: 0,
     pendingBytes,
     commitsDrainAt: 0,
@@ -50,6 +52,7 @@ export function becomeLeader(raft: Raft, ready: Ready): void {
   raft.role = 'leader'
   raft.leader = raft.self
   raft.leaderState = leaderState
+  raft.elections = 0
   appendEntries(raft, ready, [{ index: firstIndex, term: raft.term, kind: 'noop', payload: NOTHING }])
   trackMembers(raft, leaderState, null, firstIndex)
   for (const [id, progress] of leaderState.progress) if (raft.votes.get(id) === true) assumeLogMatches(progress)

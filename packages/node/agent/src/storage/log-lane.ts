@@ -4,7 +4,7 @@
  * Writes go to the log immediately, so that several share one fdatasync. Only the effects behind them wait.
  */
 import type { Index, Term } from '@hivemind/base'
-import type { Effect } from '@hivemind/kernel'
+import { type Effect, mayOvertake } from '@hivemind/kernel'
 import type { Batch, Wal } from '@hivemind/wal'
 
 interface QueueItem {
@@ -34,8 +34,9 @@ export class LogLane {
   push(effect: Effect): void {
     if (this.#stopped) return
     if (effect.type === 'persist') return this.#persist(effect)
-    if (this.#queue.length === 0) return this.#options.perform(effect)
-    this.#queue.push({ effect, whenDone: null, ready: true })
+    const last = this.#queue.findLastIndex(item => item.effect === null || !mayOvertake(effect, item.effect))
+    if (last === -1) return this.#options.perform(effect)
+    this.#queue.splice(last + 1, 0, { effect, whenDone: null, ready: true })
   }
 
   /** Write entries that are not an effect of the kernel. Resolves when they are durable. */

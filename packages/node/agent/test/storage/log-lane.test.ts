@@ -63,6 +63,23 @@ t.test('an effect waits for all writes before it', async t => {
   t.same(happened, ['persisted 1 of 1', 'after 1', 'persisted 2 of 1', 'after 2'])
 })
 
+t.test('applied entries wait for their own write and for each other, but not for later entries', async t => {
+  const applied = (at: number) => ({ type: 'applied', lane: 'log', rows: [{ entry: persist(at).entries[0] }] }) as never
+  const { lane, writes, happened } = scripted()
+  for (const effect of [persist(1), persist(2), persist(3), applied(1), applied(2)]) lane.push(effect)
+  t.same(happened, [])
+  writes[0]?.done()
+  await turn()
+  t.same(happened.splice(0), ['persisted 1 of 1', 'applied'])
+  writes[1]?.done()
+  await turn()
+  t.same(happened.splice(0), ['persisted 2 of 1', 'applied'])
+  lane.push(applied(2))
+  t.same(happened.splice(0), ['applied'], 'at once if its entries are durable')
+  for (const effect of [persist(4, { truncateFrom: index(3) }), applied(2)]) lane.push(effect)
+  t.same(happened, [], 'but not before a truncation')
+})
+
 t.test('a durable write does not acknowledge later ones', async t => {
   const { lane, writes, happened } = scripted()
   lane.push(persist(1))

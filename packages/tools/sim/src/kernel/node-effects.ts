@@ -151,21 +151,16 @@ const hashOf = ({ control }: Kernel): string => fingerprintText(control.hash)
 function handleEffect(sim: KernelSimulation, node: KernelNode, effect: Effect, last: Index, state: string): void {
   if (effect.type === 'applied' && effect.lane === 'early') return observeApplied(sim, node, effect.rows, last, state)
   if (effect.type === 'applied')
-    return afterWrites(node.disk, () => {
-      observeApplied(sim, node, effect.rows, last, state)
-    })
+    return afterWrites(node.disk, () => observeApplied(sim, node, effect.rows, last, state), effect)
   if (effect.lane === 'early') return perform(sim, node, effect)
-  if (effect.type !== 'persist')
-    return afterWrites(node.disk, () => {
-      perform(sim, node, effect)
-    })
-  const { hard, truncateFrom, entries, commit } = effect
+  if (effect.type !== 'persist') return afterWrites(node.disk, () => perform(sim, node, effect), effect)
+  const { hard, truncateFrom, entries } = effect
   if (truncateFrom !== null && truncateFrom <= node.disk.log.length) tally(sim, 'logs truncated')
   const end = entries.at(-1)
   write(
     sim,
     node.disk,
-    { hard, truncateFrom, entries, commit },
+    effect,
     () => {
       observe(sim, { type: 'synced', node: node.id, hard, truncateFrom, entries: marksOf(entries) })
       if (end !== undefined) deliver(sim, node, { type: 'persisted', index: end.index, term: end.term })

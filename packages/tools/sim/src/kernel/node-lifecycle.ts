@@ -10,7 +10,7 @@ import { marksOf } from '../marks.ts'
 import { between, seedFor } from '../random.ts'
 import { fail, guarded, note, observe, tally } from '../simulation.ts'
 import { toolsOf } from './kernel-tools.ts'
-import { type KernelNode, timeOf } from './node.ts'
+import { deliver, type KernelNode, timeOf } from './node.ts'
 import { handleEffects, stepInputs } from './node-effects.ts'
 import { REOPEN_TICKS, stopNode } from './node-shutdown.ts'
 import { removedMemberIn } from './removed-members.ts'
@@ -23,7 +23,7 @@ export function bootNode(sim: KernelSimulation, node: KernelNode): void {
   node.opening = true
   node.effectsLeft = 0
   const { boot } = node
-  open(sim, node.disk, node.founding).then(
+  open(sim, node.disk, node.founding, () => deliver(sim, node, { type: 'flushed' })).then(
     opening => {
       if (node.boot !== boot || !node.opening) return
       node.opening = false

@@ -30,6 +30,7 @@ import { letNodesLag } from './phases/lagging-nodes.ts'
 import { runLivenessPhase } from './phases/liveness-phase.ts'
 import { moveNodes } from './phases/moved-nodes.ts'
 import { restoreDisks } from './phases/restored-disks.ts'
+import { SlowCluster } from './phases/slow-disks.ts'
 import type { KernelSimulation } from './simulation.ts'
 import { newStorage } from './storage.ts'
 import { newClient } from './workload/clients.ts'
@@ -137,6 +138,14 @@ export function simulateLags({ seed, ticks, traced, checkers }: KernelOptions): 
   })
 }
 
+/** Three or five voters and a plain member, without faults and with the usual limits. */
+export function startSlowCluster(seed: number, { voters = 3, largeSegments = true } = {}): Promise<SlowCluster> {
+  const base = { ...newSimulation(seed, allCheckers(), false), faults: NO_FAULTS }
+  const workload = { limits: {}, leaseReads: false, clients: 0, readPermille: 0, wipes: false, largeSegments }
+  const joining = [...JOINING_NODES.slice(0, voters - 1), ...RELAYS.slice(0, 1)].map(one => ({ ...one, percent: 100 }))
+  return new SlowCluster(newKernelSimulation({ ...base, joining }, workload, null, '0.1.4')).settle()
+}
+
 /** What happens to a healthy cluster. */
 type Scenario = (sim: KernelSimulation) => Promise<void>
 
@@ -175,7 +184,10 @@ async function runScenario(
 }
 
 /** What a simulation begins with. */
-type Start = Simulation & Partial<Pick<KernelSimulation, 'forger' | 'shutOuts' | 'reportsPauses'>>
+type Start = Simulation &
+  Partial<Pick<KernelSimulation, 'forger' | 'shutOuts' | 'reportsPauses'>> & {
+    readonly joining?: readonly JoiningNode[]
+  }
 
 async function runPhases(
   base: Start,
@@ -218,6 +230,7 @@ function newKernelSimulation(
     removed: new Set(),
     scheduled: new Map(),
     nextNumber: 1,
+    awaited: new Map(),
     faultyDisk: lies ? nodeId(pick(base, ['a', 'b', 'c'])) : null,
     votersMin: lies ? 3 : 2,
     withoutPower: new Set(),
@@ -243,7 +256,8 @@ function newKernelSimulation(
     'account:root@a'
   )
   sim.nodes.set(FOUNDER, newNode(newStorage(FOUNDER), null, entries))
-  for (const one of sim.forger === null && sim.shutOuts === null ? JOINING_NODES : [...JOINING_NODES, ...RELAYS])
+  const usual = sim.forger === null && sim.shutOuts === null ? JOINING_NODES : [...JOINING_NODES, ...RELAYS]
+  for (const one of base.joining ?? usual)
     if (percent(sim, one.percent)) sim.nodes.set(nodeId(one.name), joiningNode(sim, one))
   for (const node of sim.nodes.values()) {
     drift(sim, node)

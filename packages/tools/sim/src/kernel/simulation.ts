@@ -4,7 +4,7 @@
  * Pure.
  */
 import type { NodeId, RandomSource } from '@hivemind/base'
-import type { Framed, Stamp } from '@hivemind/kernel'
+import type { Answer, Framed, Stamp } from '@hivemind/kernel'
 import type { Network } from '../network.ts'
 import type { Simulation } from '../simulation.ts'
 import type { JoinRequest, Link } from './connections.ts'
@@ -35,6 +35,8 @@ export interface KernelSimulation extends Simulation {
   /** Actions by the tick in which they happen. */
   readonly scheduled: Map<number, Array<() => void>>
   nextNumber: number
+  /** What takes the answers to the requests of a test, by their numbers. */
+  readonly awaited: Map<number, (answer: Answer) => void>
   /** The only node whose disk may lose data; null if there is none. */
   readonly faultyDisk: NodeId | null
   /** The operator keeps at least this many voters, so that a damaged one is outvoted. */

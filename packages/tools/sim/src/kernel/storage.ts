@@ -5,7 +5,7 @@
  */
 import { draw, HivemindError, type Index, type NodeId, index as toIndex, term as toTerm } from '@hivemind/base'
 import type { Control, ControlSnapshot } from '@hivemind/control'
-import type { KnownPeers, QuarantineReason } from '@hivemind/kernel'
+import { type Effect, type KnownPeers, mayOvertake, type QuarantineReason } from '@hivemind/kernel'
 import { type Configuration, type Entry, type HardState, type Repair, status } from '@hivemind/raft'
 import { type Batch, type LogEntry, openWal, type Wal } from '@hivemind/wal'
 import { permille } from '../random.ts'
@@ -25,6 +25,8 @@ export interface Saved {
 interface QueuedEffect {
   ready: boolean
   readonly perform: () => void
+  /** Absent for what is no effect of the kernel. */
+  readonly effect?: Effect | undefined
   /** A write that replaces the log from there on. */
   readonly truncateFrom?: Index | null
 }
@@ -79,17 +81,24 @@ export const newStorage = (id: NodeId): Storage => ({
 
 /** Segments are full after a few dozen entries. */
 const SIZES = { directory: 'platter', segmentBytes: 48 * 1024, ringSlots: 32 } as const
+const LARGE_SIZES = { ...SIZES, segmentBytes: 1024 * 1024, ringSlots: 512 } as const
 
 export type Opening = 'opened' | 'amnesia' | 'failed'
 
 /** Open the disk. Never resolves if the power goes meanwhile. */
-export async function open(sim: KernelSimulation, disk: Storage, founding: readonly Entry[]): Promise<Opening> {
+export async function open(
+  sim: KernelSimulation,
+  disk: Storage,
+  founding: readonly Entry[],
+  onSlowSync: () => void
+): Promise<Opening> {
   disk.hadFault = false
   disk.operationsLeft = permille(sim, sim.faults.crashPermille * 4) ? draw(sim, 12) : Number.POSITIVE_INFINITY
-  const mounted = mountFor(sim, disk)
+  const mounted = mountFor(sim, disk, onSlowSync)
   disk.mounted = mounted
   try {
-    const wal = await openWal({ ...SIZES, identity: disk.id, fs: mounted.fs, waitsForRoom: false })
+    const sizes = sim.workload.largeSegments === true ? LARGE_SIZES : SIZES
+    const wal = await openWal({ ...sizes, identity: disk.id, fs: mounted.fs, waitsForRoom: false })
     if (wal.last().index === 0 && founding.length > 0) await wal.append(writeOf(founding))
     if (disk.mounted !== mounted) return 'failed'
     const opening = await readLog(sim, disk, wal)
@@ -109,13 +118,14 @@ const writeOf = (entries: readonly Entry[]): Batch => ({
   commit: entries.at(-1)?.index ?? toIndex(0)
 })
 
-function mountFor(sim: KernelSimulation, disk: Storage): MountedDisk {
+function mountFor(sim: KernelSimulation, disk: Storage, onSlowSync: () => void): MountedDisk {
   return mount(
     disk.device,
     {
       chance: sim,
       // Nothing else waits for a disk while it is being opened.
       syncTicks: () => (disk.wal === null ? 0 : draw(sim, sim.faults.diskTicksMax + 1)),
+      onSlowSync,
       syncFails: () => disk.wal !== null && syncFails(sim, disk),
       writeFault: () => drawWriteFault(sim, disk),
       hasPower: () => {
@@ -205,16 +215,17 @@ function configurationOf(payload: Uint8Array): Configuration {
 }
 
 /** Run an effect after all pending writes; at once if there are none. */
-export function afterWrites(disk: Storage, perform: () => void): void {
-  if (disk.lane.length === 0) perform()
-  else disk.lane.push({ ready: true, perform })
+export function afterWrites({ lane }: Storage, perform: () => void, effect?: Effect): void {
+  const last = lane.findLastIndex(one => !(effect && one.effect && mayOvertake(effect, one.effect)))
+  if (last === -1) perform()
+  else lane.splice(last + 1, 0, { ready: true, perform, effect })
 }
 
 /** Write, and run `performed` when the write is durable, or `failed` if the disk refuses it. */
 export function write(
   sim: KernelSimulation,
   disk: Storage,
-  batch: Batch,
+  batch: Batch | (Effect & { type: 'persist' }),
   performed: () => void,
   failed: (error: HivemindError) => void
 ): void {
@@ -222,6 +233,7 @@ export function write(
   if (wal === null) return
   const place: QueuedEffect = {
     ready: false,
+    effect: 'type' in batch ? batch : undefined,
     truncateFrom: batch.truncateFrom,
     perform: () => {
       applyWrite(disk, batch)
@@ -229,7 +241,8 @@ export function write(
     }
   }
   disk.lane.push(place)
-  wal.append(batch).then(
+  // A delay would use a real timer.
+  wal.append({ ...batch, delayable: false }).then(
     () => {
       if (disk.wal !== wal) return
       place.ready = true
@@ -276,6 +289,11 @@ export function closeDisk(sim: KernelSimulation, disk: Storage, power: boolean):
   disk.pausedUntil = 0
   disk.torn = power
   if (power) tally(sim, 'sectors lost in power cuts', powerCut(sim, disk.device))
+}
+
+/** Let every sync take so much longer, until the node restarts. */
+export function slowDown({ mounted }: Storage, ticks: number): void {
+  if (mounted !== null) mounted.slowTicks = ticks
 }
 
 /** Flip a bit on the disk of a node that is down. */

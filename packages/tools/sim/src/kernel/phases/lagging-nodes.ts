@@ -1,6 +1,6 @@
 /**
- * Nodes that fall behind for longer than any timeout: a disk hangs or is full, a process is frozen, or a node is down
- * and returns to a backlog. Two laws say what their answers may claim:
+ * Nodes that fall behind for longer than any timeout: disks hang, are full or slow, a process is frozen, or a node is
+ * down and returns to a backlog. Two laws say what their answers may claim:
  *
  *  - An answer that is not marked stale reflects every entry that was committed more than ten seconds earlier.
  *  - Ten seconds after it has caught up, no node is stale, also in an idle cluster.
@@ -8,18 +8,21 @@
  * Pure.
  */
 import { isStale, view } from '@hivemind/kernel'
-import { between, permille, pick } from '../../random.ts'
+import { between, percent, permille, pick } from '../../random.ts'
 import { fail, guarded, hasFailed, note, tally } from '../../simulation.ts'
 import { runTick } from '../clock.ts'
 import { injectFaults } from '../fault-injection.ts'
 import { type KernelNode, members } from '../node.ts'
 import { crash } from '../node-shutdown.ts'
 import { type KernelSimulation, schedule } from '../simulation.ts'
+import { slowDown } from '../storage.ts'
 import { membersOf, runLivenessPhase } from './liveness-phase.ts'
 
 /** Ten seconds. */
 const LAW_TICKS = 500
 const FAULT_PERMILLE = 2
+/** A slow flush takes 100 ms to 3 s. */
+const SLOW_TICKS = [5, 150] as const
 
 type LongFault = (sim: KernelSimulation, node: KernelNode, ticks: number) => void
 
@@ -31,6 +34,14 @@ const LONG_FAULTS: Readonly<Record<string, LongFault>> = {
     device.capacityBytes = 0
     schedule(sim, ticks, () => {
       device.capacityBytes = Number.POSITIVE_INFINITY
+    })
+  },
+  'disks that were slow for long'(sim, node, ticks) {
+    const disks = (percent(sim, 50) ? [node] : members(sim)).map(({ disk }) => disk)
+    const slowTicks = between(sim, ...SLOW_TICKS)
+    for (const disk of disks) slowDown(disk, slowTicks)
+    schedule(sim, ticks, () => {
+      for (const disk of disks) slowDown(disk, 0)
     })
   },
   'processes that were frozen for long'({ tick }, { disk }, ticks) {

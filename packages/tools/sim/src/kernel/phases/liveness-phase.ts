@@ -14,6 +14,7 @@ import { restart } from '../fault-injection.ts'
 import type { KernelNode } from '../node.ts'
 import { crash } from '../node-shutdown.ts'
 import type { KernelSimulation } from '../simulation.ts'
+import { slowDown } from '../storage.ts'
 import type { Client } from '../workload/clients.ts'
 import { isIdle, observeTasks } from '../workload/task-execution.ts'
 import { needsManualRecovery } from './manual-recovery.ts'
@@ -66,6 +67,7 @@ const appliedBy = (node: KernelNode | undefined): number => node?.kernel?.contro
 /** End all faults of a node. */
 function endFaults(sim: KernelSimulation, node: KernelNode): void {
   if (node.disk.mounted !== null) node.disk.mounted.hangsUntil = 0
+  slowDown(node.disk, 0)
   node.disk.device.capacityBytes = Number.POSITIVE_INFINITY
   node.disk.pausedUntil = Math.min(node.disk.pausedUntil, sim.tick)
   node.rate = 100

@@ -120,6 +120,7 @@ function append(sim: KernelSimulation, one: Client, node: KernelNode): void {
 
 /** Handle a node's answer to a request. */
 export function answered(sim: KernelSimulation, node: KernelNode, id: number, answer: Answer): void {
+  sim.awaited.get(id)?.(answer)
   operatorAnswered(sim, id, answer)
   taskAnswered(sim, node, id, answer)
   for (const one of sim.clients) {

@@ -16,6 +16,8 @@ export interface Workload {
   readonly readPermille: number
   /** Empty the disk of a member once and restart it as if it were new. */
   readonly wipes: boolean
+  /** The log rarely begins a new segment, as in a real cluster. */
+  readonly largeSegments?: boolean
 }
 
 export function drawWorkload(chance: RandomSource): Workload {
