@@ -26,7 +26,7 @@ import {
   taskResult
 } from '@hivemind/control'
 import type { ActionRequest, ActionResult, Origin } from '@hivemind/role/protocol'
-import { replaceFileSync } from '@hivemind/system'
+import { replaceFileSync, syncFile } from '@hivemind/system'
 import { decodeEnvelope } from '@hivemind/wire'
 import { draftOf, proposeDraft } from '../calls/drafts.ts'
 import type { Logger } from '../os/logging.ts'
@@ -319,7 +319,10 @@ export class Outcomes {
 
   write(task: string, attempt: number, outcome: ActionResult): void {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-    replaceFileSync(this.#path(task, attempt), JSON.stringify(outcome))
+    const path = this.#path(task, attempt)
+    replaceFileSync(path, JSON.stringify(outcome), { durable: false })
+    // On a slow disk, a flush on this thread would depose a leader. The file may be gone before the flush begins.
+    Promise.all([path, this.#directory].map(syncFile)).catch(() => {})
   }
 
   /** The result of an attempt; null when it is unknown. */
