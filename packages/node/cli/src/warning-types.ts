@@ -3,6 +3,7 @@ import { type WarningTypes, warningFactory } from '@hivemind/base'
 
 export const warningTypes = {
   'role-stops': { reason: 'interruption', meaning: 'A role stops or restarts on a node, or its update is cancelled.' },
+  'quorum-lost': { reason: 'interruption', meaning: 'The agent of a voter stops, although the quorum needs it.' },
   'work-stops': { reason: 'interruption', meaning: 'A cron job or an open task loses its role or action.' },
   'guests-move': { reason: 'interruption', meaning: 'A drain interrupts a service, or may have to move it twice.' },
   'access-ends': {

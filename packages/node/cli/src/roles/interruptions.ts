@@ -1,6 +1,7 @@
-/** Announces what ends when the processes of roles stop on a node. These commands ask no question. */
+/** Announces what ends when an agent or the processes of roles stop on a node. These commands ask no question. */
 
-import type { Role } from '@hivemind/api'
+import type { Client, Role } from '@hivemind/api'
+import { hasNoQuorum, isLogStalled } from '@hivemind/api/health'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
@@ -27,9 +28,24 @@ export async function announceAgentStop(context: Context): Promise<void> {
       )
     const ending = held.filter(({ holders, here }) => holders === 0 && here?.state === 'ready')
     if (ending.length > 0) await announceStop(context, ending, (await client.status(QUERY)).name, true)
+    await announceLostQuorum(context, client)
   } catch (error) {
     if (!(error instanceof HivemindError) || context.io.stop.aborted) throw error
   }
+}
+
+/** A node that is alone in its cluster stops nobody else. */
+async function announceLostQuorum(context: Context, client: Client): Promise<void> {
+  const status = await client.status(QUERY)
+  const { voters, needed, reachable, stalled = [] } = status.quorum
+  const left = reachable - stalled.length - 1
+  if (left >= needed || status.members.total === 1 || hasNoQuorum(status) || isLogStalled(status)) return
+  const { items } = await client.call('control-plane-list', {}, QUERY)
+  if (!items.some(peer => peer.self && peer.raft === 'voter' && peer.stalled !== true)) return
+  const text =
+    `leaves the cluster without a quorum, so nothing can be changed until ${status.name} runs again: ` +
+    `${left} of ${voters} voters would be left working, and it needs ${needed}`
+  await announce(context, [warningOf('quorum-lost', text)], { yes: true })
 }
 
 /** @param on - undefined for the only holder */
