@@ -33,7 +33,7 @@ groups:
         expr: max(hivemind_degraded) > 0
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: 'Most voters are down, so nothing can be changed.' }
+        annotations: { summary: 'Most voters are down or store no entries, so nothing can be changed.' }
       - alert: HivemindVoterDown
         # A voter that is down is a critical problem, or info while it is drained or muted.
         expr: >-

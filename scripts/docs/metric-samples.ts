@@ -4,6 +4,7 @@
  */
 import type { Metric } from '@hivemind/role'
 import { exposition } from '../../packages/node/agent/src/status/metrics.ts'
+import { FlushTimes } from '../../packages/node/agent/src/storage/flush-times.ts'
 import { backupMetrics } from '../../packages/roles/backup/src/monitoring/problems.ts'
 import { certificateMetrics } from '../../packages/roles/certificates/src/monitoring/problems.ts'
 import { queryMetrics } from '../../packages/roles/dns/src/monitoring/metrics.ts'
@@ -61,7 +62,7 @@ export const expositionWith = async (role: string, metrics: readonly Metric[]): 
       node: {
         view: () => ({ members: [], voters: [], requests: [], source: {}, refusedFrames: { [ANY]: 0 } }),
         clusterStatus: () => ({}),
-        agentStatus: () => ({ version: ANY, nodeVersion: ANY }),
+        agentStatus: () => ({ flushes: new FlushTimes(ANY).histogram, version: ANY, nodeVersion: ANY }),
         roleStatus: () => ({ consumers: [{ name: ANY, index: 0, lag: 0 }] }),
         monitor: {
           knownProblems: () => [{ role: ANY, type: ANY, object: ANY, severity: ANY }],

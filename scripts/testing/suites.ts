@@ -125,7 +125,7 @@ const scenarios = (names: string): string[] =>
 /** They check how soon something happens, or that a timeout does not fire, so other files must not delay them. */
 export const ABOUT_TIMING: readonly string[] = scenarios(`
   cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk faults/stalled-voter outages/behind
-  upgrade/previous-release
+  faults/slow-disks upgrade/previous-release
 `)
 
 export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)

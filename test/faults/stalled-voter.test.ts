@@ -1,6 +1,6 @@
 /**
- * Goal: a voter that stores no entries does not count, and a slow one raises no alarm. Method: strace delays the syncs
- * of nodes, in a cluster of three voters and a plain member.
+ * Goal: a voter that stores no entries does not count, and a slow one does. Method: strace delays the syncs of nodes,
+ * in a cluster of three voters and a plain member.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ async function upgradeObstacle(node: string): Promise<string | null> {
   return obstacleOf(await readHealth({ ask } as never), '0.1.0', [])
 }
 
-t.test('syncs that take a second, and changes of the leader, raise no alarm', { skip }, async t => {
+t.test('syncs that take a second, and changes of the leader, raise no alarm but the slow disk', { skip }, async t => {
   await site.voters(3)
   await site.join('m', 'a')
   await site.a.run('cp transfer a')
@@ -44,8 +44,9 @@ t.test('syncs that take a second, and changes of the leader, raise no alarm', { 
     }
     for (const problem of await problemsOf('a')) alarms.add(problem)
   }
-  t.strictSame([...alarms], [])
+  t.strictSame([...alarms], ['disk-slow'])
   end()
+  await until('the end of the problem', async () => (await problemsOf('a')).length === 0)
   await site.a.run('cp transfer a')
 })
 

@@ -197,14 +197,15 @@ export const AGENT = casesOf('agent', [
 /** Its remedy makes `c` the second voter. */
 export const LOST_VOTER = casesOf('agent', [
   {
-    raises: ['unreachable', 'link-broken', 'node-behind', 'log-stalled'],
+    raises: ['unreachable', 'link-broken', 'node-behind', 'log-stalled', 'disk-slow'],
     before: ['cp add b'],
     values: { NEW: 'c' },
     compute: () => [
       ...clusterFindings(controlWith({ voters: ['b'], failures: mapOf({ b: { id: 'b', returned: null } }) })),
       ...linkFindings(controlWith({}), [{ voter: 'b', member: 'c' } as never]),
       finding('node-behind', 'node/b', { node: 'b', isVoter: true, cause: 'disk-hangs' }),
-      finding('log-stalled', 'cluster', { voters: ['b'] })
+      finding('log-stalled', 'cluster', { voters: ['b'] }),
+      finding('disk-slow', 'node/b', { node: 'b', isVoter: true })
     ]
   }
 ])

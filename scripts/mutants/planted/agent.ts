@@ -193,7 +193,7 @@ export const AGENT: readonly Mutant[] = [
     rows: ['C4'],
     file: 'http/handlers/monitoring/health.ts',
     bug: 'an agent without a quorum reports that it has one',
-    text: "check('control', 'quorum', !degraded,",
+    text: "check('control', 'quorum', !degraded && stall === '',",
     becomes: "check('control', 'quorum', degraded || leader !== null,"
   }
 ]

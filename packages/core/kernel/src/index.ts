@@ -11,6 +11,7 @@ export {
   votersShortOfSpace
 } from './consensus/disk-space.ts'
 export {
+  answeringMajority,
   degradedReason,
   hasLostQuorum,
   isCaughtUp,

@@ -35,7 +35,13 @@ import {
 import { type RaftRole, type RaftView, type Repair, status as raftStatus } from '@hivemind/raft'
 import { type Condition, isStopped } from '@hivemind/swim'
 import { appliedVoters } from './consensus/applied-configuration.ts'
-import { degradedReason, isDegraded, knownLeader, shutOutReporter } from './consensus/known-leader.ts'
+import {
+  answeringMajority,
+  degradedReason,
+  isDegraded,
+  knownLeader,
+  shutOutReporter
+} from './consensus/known-leader.ts'
 import { stalledVoters } from './consensus/stalled-voters.ts'
 import type { Received } from './input.ts'
 import { type AccusationView, accusationViews } from './membership/failure-reports.ts'
@@ -114,6 +120,8 @@ export interface NodeView extends ClusterStatus {
   readonly lineage: number
   /** Why it is degraded; empty when it is not. */
   readonly degradedReason: string
+  /** The names of the voters that answer, if it is degraded although they are a majority. */
+  readonly answering?: readonly string[]
   readonly term: Term
   readonly commitIndex: Index
   /** The highest commit index that it has heard of, which a node that is behind has not reached. */
@@ -191,6 +199,7 @@ export function view(kernel: Kernel): NodeView {
   const leader = knownLeader(kernel)
   const status = clusterStatus(kernel)
   const raftMode = kernel.mode === 'raft'
+  const answering = answeringMajority(kernel)
   return {
     ...status,
     self: kernel.self,
@@ -198,6 +207,7 @@ export function view(kernel: Kernel): NodeView {
     phase: kernel.phase,
     lineage: control.lineage,
     degradedReason: status.degraded ? (kernel.quarantine?.error.message ?? degradedReason(kernel)) : '',
+    ...(answering !== undefined && { answering }),
     term: raftMode ? raft.term : control.appliedTerm,
     commitIndex: raftMode ? raft.commit : control.appliedIndex,
     leaderCommitIndex: kernel.lag.awaited.at(-1)?.commit ?? control.appliedIndex,

@@ -153,6 +153,8 @@ export interface WalOptions {
   readonly identity: string
   /** Called when the disk becomes full and appends wait, and with null when there is space again. */
   readonly onFull?: (error: HivemindError | null) => void
+  /** Called after each successful flush, with the time that it took. An append needs one, or several. */
+  readonly onFlush?: (ms: number) => void
   /** Whether appends wait for space on a full disk (default) or fail with HIVE_WAL_FULL. */
   readonly waitsForRoom?: boolean
   /** The file system; by default the real one, where `directory` is created if missing. */

@@ -12,6 +12,7 @@ import { chainsAfter, NO_CHAINS, shortHash } from './format/chain.ts'
 import { CHAIN_BYTES, recordBytes, SEGMENT_BYTES_MAX, VOTE_BYTES_MAX } from './format/format.ts'
 import { type OpenedLog, openLog, ownerOf, type Sizes } from './recovery.ts'
 import { fileBytesFor } from './segment.ts'
+import { timedDisk } from './timed-disk.ts'
 import type { Base, Batch, LogEntry, RestoredLog, StoredEntry, Wal, WalOptions } from './types.ts'
 import { UnsyncedEntries } from './writing/unsynced-entries.ts'
 import { bytesOf, type PendingAppend, pointAt, RESERVE_BYTES } from './writing/write-plan.ts'
@@ -34,8 +35,8 @@ const BATCH_BYTES_MAX = SEGMENT_BYTES_MAX / 4
  * @throws {HIVE_WAL_LIMIT} segment or ring size out of range; nothing changed
  */
 export async function openWal(options: WalOptions): Promise<Wal> {
-  const { ringSlots = RING_SLOTS } = options
-  const disk = options.fs ?? nodeDisk(options.directory)
+  const { ringSlots = RING_SLOTS, fs = nodeDisk(options.directory), onFlush } = options
+  const disk = onFlush === undefined ? fs : timedDisk(fs, onFlush)
   await disk.list() // Creates the directory.
   const segmentBytes = options.segmentBytes ?? defaultSegmentBytes(await disk.free())
   const least = fileBytesFor(RESERVE_BYTES, ringSlots)

@@ -182,11 +182,12 @@ export class Agent {
 
   #createRuntime(calls: PeerCalls, broadcasts: Broadcasts): Runtime {
     const { directory, settings, addresses, log, switches, outcomes, storage, node } = this.#parts
-    const { wal, db, identity } = storage
+    const { wal, flushes, db, identity } = storage
     return new Runtime({
       kernel: node.started.kernel,
       identity,
       wal,
+      flushes,
       db,
       log,
       directory,
@@ -228,6 +229,7 @@ export class Agent {
       restoreSockets: () => Promise.all([this.#http?.restoreSocket(), this.#lite.restore()]),
       history: () => this.#node,
       wal: storage.wal,
+      flushes: storage.flushes,
       retention: this.#runtime.retention,
       whenWritten: () => this.#runtime.whenWritten(),
       notices: () => switches.notices(context.kernel.name),

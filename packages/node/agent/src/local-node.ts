@@ -189,6 +189,8 @@ function agentStatus(
     eventLoopDelayMs,
     diskNotes: storage.notes,
     diskFull: storage.wal.full()?.message ?? null,
+    flushMs: storage.flushes.typicalMs,
+    flushes: storage.flushes.histogram,
     clockStep: runtime.wallClock.lastStep,
     factsHeld: feed.stored.size,
     followers: runtime.transfers.followers,

@@ -18,6 +18,7 @@ export {
   type LostQuorum,
   reserveOf,
   SHARED_TYPES,
+  SLOW_FLUSH_MS,
   SPACE_MIN_BYTES,
   type SupplyKind,
   sharedProblem,
@@ -134,7 +135,8 @@ export const quorumProblem = ({ name, degraded, degradedReason, quorum }: Status
     reason: degradedReason || 'no leader',
     node: name,
     isShutOut: age.shutOut === true,
-    isElection: !degraded && quorum.reachable >= quorum.voters,
+    isElection: !degraded && quorum.reachable >= quorum.needed,
+    answering: quorum.answering,
     reachesNoVoter: quorum.reachable === 0
   })
 

@@ -1,9 +1,9 @@
 /** The leader that this node knows, and whether the cluster is degraded because there is none. Pure. */
 
 import { type NodeId, TIMES } from '@hivemind/base'
-import { leaderOf, status as raftStatus } from '@hivemind/raft'
+import { hasQuorum, leaderOf, status as raftStatus } from '@hivemind/raft'
 import type { Kernel } from '../state.ts'
-import { appliedVoters } from './applied-configuration.ts'
+import { appliedConfiguration, appliedVoters } from './applied-configuration.ts'
 import { lowVoters, shortageText } from './disk-space.ts'
 import { dissentingMember } from './split-cluster.ts'
 
@@ -78,6 +78,35 @@ export function shutOutReporter({ shutOutNotice: notice, leaderSeenAt, control }
   return control.members.get(notice.from)?.name ?? notice.from
 }
 
+/**
+ * The names of the voters that answer this degraded node, if they are a majority and know no leader either. An
+ * answer needs no disk, whereas a vote does.
+ */
+export function answeringMajority(kernel: Kernel): readonly string[] | undefined {
+  const { control, contacts, conditions, tick, mode, open, self } = kernel
+  const isRecent = (at = Number.NEGATIVE_INFINITY): boolean => tick - at <= TIMES.degradedTicks
+  const hasOtherCause = shutOutReporter(kernel) !== null || kernel.quarantine !== null || kernel.raft.repair !== null
+  if (!isDegraded(kernel) || hasOtherCause || isRecent(contacts.reportedLeader?.at)) return undefined
+  // The connection to a frozen node stays open for a while. Only voters keep asking the others.
+  const isAlive = (id: NodeId): boolean =>
+    mode === 'raft' ? isRecent(contacts.heardAt.get(id)) : (conditions.get(id)?.condition ?? 'alive') === 'alive'
+  const answers = (id: NodeId): boolean => id === self || (open.has(id) && isAlive(id))
+  if (!hasQuorum(appliedConfiguration(control), answers)) return undefined
+  const answering = appliedVoters(control).filter(answers)
+  return answering.map(id => control.members.get(id)?.name ?? id).sort()
+}
+
+function diskText(kernel: Kernel): string {
+  const short = lowVoters(kernel)
+  if (short.length > 0) return `; ${shortageText(short)}`
+  const names = answeringMajority(kernel)
+  if (names === undefined) return ''
+  const disks = `the ${names.length === 1 ? 'disk' : 'disks'} of ${names.join(', ')}`
+  // A node that does not vote cannot tell whether they answer each other too.
+  const links = kernel.mode === 'follow' && names.length > 1 ? ', unless they are cut off from each other' : ''
+  return `; a majority answers, so ${disks} may be slow or hang${links}`
+}
+
 /** Why nothing can be changed now, with the voters that this node does not reach. */
 export function degradedReason(kernel: Kernel): string {
   const reporter = shutOutReporter(kernel)
@@ -96,9 +125,7 @@ export function degradedReason(kernel: Kernel): string {
   const needed = (of: readonly NodeId[]): string => `${Math.floor(of.length / 2) + 1} of ${of.length}`
   const joint = outgoing.length > 0 ? ` and ${needed(outgoing)} outgoing ones` : ''
   const unreached = missing.length > 0 ? `; ${kernel.name} does not reach ${missing.join(', ')}` : ''
-  const short = lowVoters(kernel)
-  const shortage = short.length > 0 ? `; ${shortageText(short)}` : ''
-  return `no leader has a quorum (it needs ${needed(voters)} voters${joint})${unreached}${shortage}`
+  return `no leader has a quorum (it needs ${needed(voters)} voters${joint})${unreached}${diskText(kernel)}`
 }
 
 /** The latest known leader, even if its cluster is degraded; null when none is known. */

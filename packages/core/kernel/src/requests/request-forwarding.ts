@@ -8,6 +8,7 @@ import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
 import { lowVoters } from '../consensus/disk-space.ts'
 import {
+  answeringMajority,
   currentLeader,
   degradedReason,
   hasLostQuorum,
@@ -221,6 +222,8 @@ function expiryError(kernel: Kernel, pending: PendingRequest): ErrorDetails | nu
 /** The usual hint is to start the missing voters. */
 function degradedHint(kernel: Kernel): { readonly hint?: string } {
   if (shutOutReporter(kernel) !== null) return { hint: 'Until then, run the command on another node.' }
-  if (lowVoters(kernel).length === 0) return {}
-  return { hint: 'Free some space on those disks, and start any missing voters (hivemind cp peers). Then try again.' }
+  if (lowVoters(kernel).length > 0)
+    return { hint: 'Free some space on those disks, and start any missing voters (hivemind cp peers). Then try again.' }
+  if (answeringMajority(kernel) === undefined) return {}
+  return { hint: 'Try again in a moment. If that fails too, check those disks with hivemind doctor on their nodes.' }
 }

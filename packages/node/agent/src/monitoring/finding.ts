@@ -22,14 +22,14 @@ export { keyOf }
 export const RANKS = { critical: 0, warning: 1, info: 2 } as const
 
 /** Almost anything can fail because of these, and may be noticed sooner than they are. */
-const FUNDAMENTAL_TYPES = ['no-quorum', 'disk-full', 'log-stalled']
+const FUNDAMENTAL_TYPES = ['no-quorum', 'disk-full', 'log-stalled', 'disk-slow']
 
 function precedenceOf({ role, type }: NodeProblem): number {
   const place = role === '' ? FUNDAMENTAL_TYPES.indexOf(type) : -1
   return place === -1 ? FUNDAMENTAL_TYPES.length : place
 }
 
-/** Worst first. Among equally severe problems, a lost quorum and full disks come first, and then the oldest. */
+/** Worst first. Among equally severe problems, a lost quorum and faulty disks come first, and then the oldest. */
 export const byUrgency = (one: NodeProblem, other: NodeProblem): number =>
   RANKS[one.severity] - RANKS[other.severity] ||
   precedenceOf(one) - precedenceOf(other) ||

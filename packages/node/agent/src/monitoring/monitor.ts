@@ -15,10 +15,8 @@ import {
   brokenLinks,
   clusterStatus,
   cutOffFrom,
-  degradedReason,
   isDegraded,
   linkFact,
-  shutOutReporter,
   votersShortOfSpace,
   workingLeader
 } from '@hivemind/kernel'
@@ -33,6 +31,7 @@ import { SERVICES_TOPIC } from '../facts/topics.ts'
 import { WITH_STEPS } from '../previous.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
+import type { FlushTimes } from '../storage/flush-times.ts'
 import type { LogRetention } from '../storage/log-retention.ts'
 import { withoutDebugSwitches } from '../stored.ts'
 import type { CandidateCache } from './causes/candidate-cache.ts'
@@ -41,7 +40,7 @@ import { clusterFindings, linkFindings, releaseFindings, spaceFindings } from '.
 import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
 import { evidenceFindings } from './evidence/evidence-findings.ts'
-import { lagFindings } from './evidence/lag-findings.ts'
+import { lagFindings, quorumFindings } from './evidence/lag-findings.ts'
 import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { taskFindings } from './evidence/task-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
@@ -58,7 +57,8 @@ import {
   nodeFindings,
   openFileFindings,
   processFindings,
-  relayFindings
+  relayFindings,
+  slowDiskFindings
 } from './node-findings.ts'
 import { encodeProblems } from './problem-fact.ts'
 import { finding } from './problem-types/index.ts'
@@ -75,6 +75,7 @@ export interface RoleReporter {
 
 interface MonitorOptions extends HostWatchOptions, Pick<LagWatchOptions, 'whenWritten'> {
   readonly wal: Wal
+  readonly flushes: Pick<FlushTimes, 'typicalMs' | 'probeIfIdle'>
   readonly retention: Pick<LogRetention, 'check'>
   readonly snapshotFails: () => boolean
   /** Null while this node has no roles. */
@@ -301,16 +302,7 @@ export class Monitor {
   }
 
   #clusterFindings(): readonly Finding[] {
-    const { kernel, lastWords } = this.#options
-    const noQuorum = !isDegraded(kernel)
-      ? []
-      : [
-          finding('no-quorum', 'cluster', {
-            reason: degradedReason(kernel),
-            node: kernel.name,
-            isShutOut: shutOutReporter(kernel) !== null
-          })
-        ]
+    const { kernel, lastWords, tickMs } = this.#options
     const links = brokenLinks(kernel)
     const cutOff = cutOffFrom(links, workingLeader(kernel))
     const ofLog = this.knowsAll
@@ -322,7 +314,7 @@ export class Monitor {
     const unconfirmed =
       this.knowsAll && !isDegraded(kernel) ? evidenceFindings(kernel.control, id => this.#evidenceOf(id)) : []
     return [
-      ...noQuorum,
+      ...quorumFindings(kernel, tickMs),
       ...oldLogFindings(kernel),
       ...linkFindings(kernel.control, links),
       ...releaseFindings(kernel.control),
@@ -336,11 +328,15 @@ export class Monitor {
   }
 
   #checks(): Checks {
-    const { kernel, wal, roleReports, history, https, refusedCopies, rollback, dataDirectory } = this.#options
+    const { kernel, wal, flushes, roleReports, history, https, refusedCopies, rollback, dataDirectory } = this.#options
     return {
       // The host watch reports a directory that cannot be read.
       'the disk': async () =>
         nodeFindings(kernel.name, wal.full()?.message ?? (await diskShortage(dataDirectory).catch(() => null)), null),
+      'the flushes': () => {
+        void flushes.probeIfIdle()
+        return slowDiskFindings(kernel, flushes.typicalMs)
+      },
       'the HTTPS port': () => nodeFindings(kernel.name, null, https()),
       'the processes': () => processFindings(kernel),
       'the log': () => [...relayFindings(kernel), ...cutOffFindings(kernel), ...splitFindings(kernel)],

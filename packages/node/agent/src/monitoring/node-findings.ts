@@ -1,4 +1,5 @@
 /** What is wrong with this node itself, and with its managed processes. Pure. */
+import { SLOW_FLUSH_MS } from '@hivemind/api/health'
 import { LIMITS } from '@hivemind/base'
 import { childrenOf, PROCESS } from '@hivemind/control'
 import { factsOf } from '@hivemind/feed'
@@ -20,6 +21,12 @@ export function nodeFindings(node: string, diskFull: string | null, https: Https
     ...(diskFull === null ? [] : [finding('disk-full', object, { node, shortage: diskFull })]),
     ...(https === null || https.problem === '' ? [] : [finding('https-closed', object, { node, why: https.problem })])
   ]
+}
+
+/** @param flushMs - what its recent flushes have typically taken; null if that is unknown */
+export function slowDiskFindings({ name: node, self, control }: Kernel, flushMs: number | null): readonly Finding[] {
+  if (flushMs === null || flushMs < SLOW_FLUSH_MS) return []
+  return [finding('disk-slow', `node/${node}`, { node, isVoter: control.voters.includes(self) })]
 }
 
 /** File descriptors for the log, the API's clients, roles and managed processes. */

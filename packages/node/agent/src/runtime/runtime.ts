@@ -43,6 +43,7 @@ import { LogTransfers } from '../replication/log-transfers.ts'
 import { AppliedIndex } from '../storage/applied-index.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import { diskFullError } from '../storage/disk-full.ts'
+import type { FlushTimes } from '../storage/flush-times.ts'
 import { LogLane } from '../storage/log-lane.ts'
 import { LogRetention, type LogRetentionOptions } from '../storage/log-retention.ts'
 import { encodeSnapshot, SnapshotStore } from '../storage/snapshot-store.ts'
@@ -56,6 +57,7 @@ export interface RuntimeOptions extends Pick<LogRetentionOptions, 'retainEntries
   readonly kernel: Kernel
   readonly identity: Identity
   readonly wal: Wal
+  readonly flushes: Pick<FlushTimes, 'onFlush'>
   readonly db: Db
   readonly outcomes: OutcomeStore
   readonly calls: PeerCalls
@@ -77,6 +79,8 @@ export interface RuntimeOptions extends Pick<LogRetentionOptions, 'retainEntries
 
 /** A stopping node waits this long for writes in progress, then disconnects: the disk may hang. */
 const FLUSH_MS = 500
+/** No write needs so many flushes that shorter ones could add up to the leader's timeout for its disk. */
+const REPORTED_FLUSH_MS = 100
 
 export class Runtime {
   readonly net: Net
@@ -102,6 +106,7 @@ export class Runtime {
   readonly #failureAges: FailureAgeFile
   #nextId = 1
   #isHalted = false
+  #isStopped = false
   /** Inputs wait while a step runs, and until the first effects are performed. */
   #stepping = true
   /** The last snapshot; a clean stop waits until it is written. */
@@ -127,6 +132,9 @@ export class Runtime {
       onFailure: error => options.onDiskFailure(error)
     })
     const { wal, db, log } = options
+    options.flushes.onFlush(ms => {
+      if (ms >= REPORTED_FLUSH_MS && wal.full() === null && !this.#isStopped) this.feed({ type: 'flushed' })
+    })
     this.#snapshots = new SnapshotStore(db, full => log.warn({ code: full.code }, full.message))
     this.indexes = new LogIndexes(options)
     this.events = new EventReader({
@@ -177,6 +185,7 @@ export class Runtime {
 
   /** Perform the remaining effects and stop the network. Log and database are not used afterwards. */
   async stop(): Promise<void> {
+    this.#isStopped = true
     this.clock.stop()
     this.events.gaps.stop()
     await this.#failureAges.stop()

@@ -20,6 +20,7 @@ import type { CodeAccess } from '../roles/loader.ts'
 import type { LocalRoleStatus } from '../roles/process/local-status.ts'
 import type { RoleReach } from '../roles/reach/role-reach.ts'
 import type { AskVoter } from '../secrets/service.ts'
+import type { FlushHistogram } from '../storage/flush-times.ts'
 
 export type { LogRow }
 
@@ -44,6 +45,9 @@ export interface AgentStatus {
   readonly diskNotes: readonly string[]
   /** Set while the log waits for free space on the disk. */
   readonly diskFull: string | null
+  /** What the recent flushes of the log have typically taken; null before the first one. */
+  readonly flushMs: number | null
+  readonly flushes: FlushHistogram
   /** The latest step of the system clock by ten seconds or more; null for none since the start. */
   readonly clockStep: ClockStep | null
   /** Number of nodes whose host facts are stored here, including this one. */

@@ -1,6 +1,8 @@
 /** The metrics of a node in the OpenMetrics 1.0 text format: those of its agent, its problems and its roles. */
+import { isLogStalled } from '@hivemind/api/health'
 import type { ClusterProblem, Metric, RoleMetrics } from '@hivemind/role/protocol'
-import { quorumOf } from './quorum.ts'
+import { quorumOf } from '../monitoring/evidence/quorum.ts'
+import type { FlushHistogram } from '../storage/flush-times.ts'
 import { metaOf, type StatusSource } from './status.ts'
 
 export async function exposition(source: StatusSource): Promise<string> {
@@ -23,7 +25,8 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
   const view = node.view()
   const members = Map.groupBy(view.members, ({ condition }) => (condition === 'self' ? 'alive' : condition))
   const conditions = ['alive', 'suspect', 'unreachable', 'unknown'] as const
-  const { voters, reachable, stalled = [] } = quorumOf(view)
+  const quorum = quorumOf(view)
+  const { voters, reachable, stalled = [] } = quorum
   const waiting = view.requests.filter(({ status }) => status === 'waiting').length
   return [
     gauge('raft_term', 'Current Raft term.', view.term),
@@ -33,7 +36,11 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
     gauge('raft_snapshot_index', 'Index of the newest snapshot.', view.snapshotIndex),
     gauge('raft_is_leader', 'Whether this agent leads.', Number(view.source.standing === 'leader')),
     gauge('epoch', 'Epoch of the cluster.', view.epoch),
-    gauge('degraded', 'Whether the control plane lacks a quorum.', Number(view.degraded)),
+    gauge(
+      'degraded',
+      'Whether the control plane lacks a quorum that stores entries.',
+      Number(view.degraded || isLogStalled({ quorum }))
+    ),
     gauge(
       'leader_age_seconds',
       'Time since this agent was last up to date with a working leader.',
@@ -60,7 +67,7 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
 }
 
 function ofProcess({ node }: StatusSource): readonly Family[] {
-  const { version, nodeVersion, logBytes, rssBytes, eventLoopDelayMs, factsHeld, followers, diskFull } =
+  const { version, nodeVersion, logBytes, rssBytes, eventLoopDelayMs, factsHeld, followers, diskFull, flushes } =
     node.agentStatus()
   const delay = 'p99 event loop delay since the agent started.'
   return [
@@ -74,10 +81,25 @@ function ofProcess({ node }: StatusSource): readonly Family[] {
     gauge('followers', 'Members that follow the log of this node.', followers),
     gauge('disk_full', 'Whether the log is waiting for disk space.', Number(diskFull !== null)),
     gauge('log_bytes', 'Size of the log on disk, in bytes.', logBytes, 'bytes'),
+    ofFlushes(flushes),
     gauge('eventloop_delay_seconds', delay, eventLoopDelayMs / 1_000, 'seconds'),
     gauge('resident_memory_bytes', 'Resident memory of the agent.', rssBytes, 'bytes')
   ]
 }
+
+const ofFlushes = ({ buckets, sumMs }: FlushHistogram): Family => ({
+  name: 'log_flush_seconds',
+  type: 'histogram',
+  unit: 'seconds',
+  about: 'Time that the flushes of the log take (fsync).',
+  samples: [
+    ...buckets.map(
+      ({ boundMs, count }) => [{ le: boundMs === Infinity ? '+Inf' : `${boundMs / 1_000}` }, count, '_bucket'] as const
+    ),
+    [{}, sumMs / 1_000, '_sum'],
+    [{}, buckets.at(-1)?.count ?? 0, '_count']
+  ]
+})
 
 const gauge = (name: string, about: string, value: number, unit?: 'seconds' | 'bytes'): Family => ({
   name,

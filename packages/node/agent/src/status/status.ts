@@ -5,9 +5,9 @@ import { problemOf } from '@hivemind/api/internal'
 import { isShutOut, missingCapabilities } from '@hivemind/control'
 import { isBehindLeader, isStale, type NodeView } from '@hivemind/kernel'
 import type { ClusterProblem as KnownProblem } from '@hivemind/role/protocol'
+import { quorumOf } from '../monitoring/evidence/quorum.ts'
 import { timeText } from '../os/time.ts'
 import type { AgentStatus, LocalNode } from './local-node.ts'
-import { quorumOf } from './quorum.ts'
 
 /** A node and the length of its ticks, which is all that a report about it needs. */
 export interface StatusSource {
@@ -146,6 +146,7 @@ function agentOf(facts: AgentStatus): Status['agent'] {
     eventLoopDelayMs,
     diskNotes,
     diskFull,
+    flushMs,
     clockStep
   } = facts
   return {
@@ -165,7 +166,8 @@ function agentOf(facts: AgentStatus): Status['agent'] {
         ? null
         : { at: timeText(clockStep.at), byMs: Math.round(clockStep.byMs), used: clockStep.used },
     diskNotes: diskFull === null ? [...diskNotes] : [...diskNotes, diskFull],
-    ...(diskFull !== null && { diskFull })
+    ...(diskFull !== null && { diskFull }),
+    ...(flushMs !== null && { flushMs })
   }
 }
 

@@ -11,6 +11,7 @@ import { type Damage, NO_CHAIN, openWal, type Wal, type WalOptions } from '@hive
 import { decodeState, entryOf } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
 import type { DataDirectory } from './data-directory.ts'
+import { FlushTimes } from './flush-times.ts'
 import { readRejoin } from './rejoin.ts'
 
 const READ_BYTES = 4 * 1024 * 1024
@@ -22,6 +23,7 @@ const COMMITTED = 'committed'
 export interface Storage {
   readonly identity: Identity
   readonly wal: Wal
+  readonly flushes: FlushTimes
   readonly db: Db
   readonly snapshot: ControlSnapshot | null
   readonly snapshotIndex: Index
@@ -41,11 +43,13 @@ export interface Storage {
  */
 export async function openStorage(directory: DataDirectory, onFull: OnFull = () => {}): Promise<Storage> {
   const db = await openDatabase(directory)
+  const flushes = new FlushTimes(directory.path)
+  const onFlush = (ms: number): void => flushes.record(ms)
   let wal: Wal | null = null
   try {
     const identity = await directory.identity()
-    wal = await openWal({ directory: directory.file('wal'), identity: identity.id, onFull })
-    return await recover(directory, identity, db, wal)
+    wal = await openWal({ directory: directory.file('wal'), identity: identity.id, onFull, onFlush })
+    return { ...(await recover(directory, identity, db, wal)), flushes }
   } catch (error) {
     await wal?.close()
     await db.close()
@@ -70,7 +74,12 @@ export async function openDatabase(directory: DataDirectory): Promise<Db> {
   }
 }
 
-async function recover(directory: DataDirectory, identity: Identity, db: Db, wal: Wal): Promise<Storage> {
+async function recover(
+  directory: DataDirectory,
+  identity: Identity,
+  db: Db,
+  wal: Wal
+): Promise<Omit<Storage, 'flushes'>> {
   const notes = wal.restored.damage.map(describeDamage)
   const rejoin = readRejoin(directory)
   if (rejoin !== null)

@@ -3,7 +3,7 @@ import { start } from '@hivemind/control'
 import type { BrokenLink } from '@hivemind/kernel'
 import t from 'tap'
 import { clusterFindings, linkFindings } from '../../src/monitoring/cluster-findings.ts'
-import { quorumOf } from '../../src/status/quorum.ts'
+import { quorumOf } from '../../src/monitoring/evidence/quorum.ts'
 
 const linksOf = (pairs: string): readonly BrokenLink[] =>
   (pairs.match(/\w\w/g) ?? []).map(([voter, member]) => ({ voter, member }) as BrokenLink)

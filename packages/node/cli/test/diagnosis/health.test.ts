@@ -145,8 +145,22 @@ t.test('doctor gives no advice that needs a quorum when there is none', async t 
 
 t.test('doctor does not advise to start voters that are up', async t => {
   const out = await doctorOf(t, { leader: null })
-  t.match(out, /can reach all voters, so wait a few seconds for the election/)
+  t.match(out, /can reach enough voters, so wait a few seconds for the election/)
   t.notMatch(out, /Start the voters/)
+})
+
+t.test('doctor advises neither recovery nor network repair while a majority answers', async t => {
+  const quorum = { voters: 3, needed: 2, reachable: 2, tolerates: 0 }
+  const degraded = await doctorOf(t, { degraded: true, leader: null, quorum: { ...quorum, answering: ['a', 'b'] } })
+  t.match(degraded, 'On a, b, check whether the disk is slow, hangs or is full')
+  for (const out of [degraded, await doctorOf(t, { leader: null, quorum })]) t.notMatch(out, /recover|network/)
+})
+
+t.test('doctor shows the time of a flush, and warns if it is slow', async t => {
+  const withFlush = async (flushMs: number) => await doctorOf(t, { agent: { ...status().agent, flushMs } })
+  t.match(await withFlush(1.23), /ok +disk speed +1\.2 ms for a flush/)
+  t.match(await withFlush(512.3), /warning +disk speed +512 ms for a flush of the log\n.*stop whatever keeps the disk/)
+  t.notMatch(await doctorOf(t, {}), 'disk speed', 'an unknown time is not shown')
 })
 
 t.test('doctor asks for no approval of a node that has one', async t => {
@@ -162,7 +176,7 @@ t.test('doctor asks for no approval of a node that has one', async t => {
   const quorum = { voters: 0, needed: 1, reachable: 0, tolerates: 0 }
   const out = await doctorOf(t, { phase: 'joining', leader: null, joining: { ...joining, lacks: [] }, quorum })
   t.match(out, 'This node is approved')
-  t.notMatch(out, /Approve it|can reach all voters|Add voters/)
+  t.notMatch(out, /Approve it|can reach enough voters|Add voters/)
 })
 
 t.test('a lost quorum has one remedy, in the checks of doctor and in the verdict', async t => {

@@ -8,6 +8,9 @@ const MIB = 1024 * 1024
 /** A disk with less is full, because a file system refuses writes while it still counts a few free blocks. */
 export const SPACE_MIN_BYTES = 256 * 1024
 
+/** A healthy disk flushes within milliseconds. A busy one may need some hundreds now and then. */
+export const SLOW_FLUSH_MS = 400
+
 const SUPPLIES = {
   space: { share: 0.05, enough: 2_048 * MIB, advice: 'free some space' },
   inodes: { share: 0.05, enough: 50_000, advice: 'delete small files (du --inodes finds them)' },
@@ -75,6 +78,8 @@ export interface LostQuorum {
   readonly node: string
   readonly isShutOut: boolean
   readonly isElection?: boolean
+  /** The voters that answer, if they are a majority. */
+  readonly answering?: readonly string[] | undefined
   /** Such a node cannot tell a dead cluster from one that lives on with other voters. */
   readonly reachesNoVoter?: boolean
 }
@@ -87,14 +92,19 @@ export const SHARED_TYPES = {
     about: ['cluster'],
     reporter: 'voter',
     severity: 'critical',
-    meaning: 'Too few voters answer, or this node is shut out, so nothing can be changed.',
+    meaning: 'Too few voters answer, their disks hang, or this node is shut out, so nothing can be changed.',
     advice:
-      'Start the voters, or approve the node. If the voters are lost for good, ' +
+      'Start the voters, repair their disks, or approve the node. If the voters are lost for good, ' +
       '[recover the cluster](../how-to/recovery.md) from a survivor.',
     cause: ({ reason }: LostQuorum) => reason,
-    remedy: ({ node, isShutOut, isElection, reachesNoVoter }) => {
+    remedy: ({ node, isShutOut, isElection, answering, reachesNoVoter }) => {
       if (isShutOut) return [step('If this node may return, run on a voter: ', hivemind`join-request approve ${node}`)]
-      if (isElection) return [step('This agent can reach all voters, so wait a few seconds for the election.')]
+      if (isElection) return [step('This agent can reach enough voters, so wait a few seconds for the election.')]
+      if (answering !== undefined)
+        return [
+          step(`On ${answering.join(', ')}, check whether the disk is slow, hangs or is full: `, hivemind`doctor`, '.'),
+          step('The voters elect a leader as soon as their disks allow it.')
+        ]
       return [
         step('See which voters this agent cannot reach: ', hivemind`cp peers`, '.'),
         step('Start them, or repair the network if they are up.'),
@@ -162,6 +172,20 @@ export const SHARED_TYPES = {
     advice: '[Free some space](../how-to/disk-space.md#a-node-is-full).',
     cause: ({ shortage }: { node: string; shortage: string }) => shortage,
     remedy: ({ node }) => [step(`Free some space on ${node}.`), step('The agent resumes automatically.')]
+  }),
+
+  'disk-slow': defineProblem({
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
+    meaning: `The disk with the data directory [takes ${SLOW_FLUSH_MS} ms or more for a flush](../concepts/cluster.md#slow-disks).`,
+    advice: 'Take other load off the disk, or use a faster one. If the node is a voter, you can also replace it.',
+    cause: ({ node, isVoter }: { node: string; isVoter: boolean }) =>
+      `the disk of ${isVoter ? 'voter' : 'node'} ${node} is slow: a flush takes ${SLOW_FLUSH_MS} ms or more`,
+    remedy: ({ node, isVoter }) => [
+      step(`On ${node}, stop whatever keeps the disk busy, look for disk errors in dmesg, or use a faster disk.`),
+      ...(isVoter ? [step('Or let a node with a faster disk vote instead: ', hivemind`cp replace ${node} NEW`)] : [])
+    ]
   }),
 
   'running-out': defineProblem({

@@ -7,6 +7,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' log-stalled': {"about":["cluster"],"reporter":"voter"},
   ' unreachable': {"about":["node"],"reporter":"voter","impact":"outage"},
   ' disk-full': {"about":["node"],"reporter":"own-node"},
+  ' disk-slow': {"about":["node"],"reporter":"own-node"},
   ' running-out': {"about":["node"],"reporter":"own-node"},
   ' capability-missing': {"about":["role"],"reporter":"voter"},
   ' more-problems': {"about":["cluster","node","role"],"reporter":"own-node","hidesOthers":true},

@@ -7,6 +7,8 @@ import {
   INCOMPLETE,
   quorumProblem,
   type Reason,
+  SLOW_FLUSH_MS,
+  sharedProblem,
   staleText,
   underCauses,
   type Verdict,
@@ -278,8 +280,16 @@ function natRow({ name, observedAddress, source }: Status): CheckRow {
 const agentChecks = (status: Status, now: number): CheckRow[] => [
   ...releaseAndClock(status, now),
   ...endOfLifeRows(status, now),
+  ...flushRows(status),
   ...diskAndLoad(status)
 ]
+
+function flushRows({ name: node, source, agent: { flushMs } }: Status): CheckRow[] {
+  if (flushMs === undefined) return []
+  const { steps } = sharedProblem('disk-slow', 'node', { node, isVoter: source.mode === 'raft' })
+  const found = `${flushMs.toFixed(flushMs < 10 ? 1 : 0)} ms for a flush of the log`
+  return [['disk speed', flushMs >= SLOW_FLUSH_MS ? 'warning' : 'ok', found, steps]]
+}
 
 function endOfLifeRows({ agent }: Status, now: number): CheckRow[] {
   const found = nodeEndOfLife(agent.nodeVersion, new Date(now).toISOString())

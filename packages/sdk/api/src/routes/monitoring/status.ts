@@ -23,6 +23,7 @@ const agentFacts = z
       .array(z.string())
       .meta({ description: 'Problems of the data directory, such as repaired damage or a full disk.' }),
     diskFull: z.string().optional().meta({ description: 'The note that reports a full disk.' }),
+    flushMs: milliseconds.optional().meta({ description: 'Median time of the last flushes of the log. Since 0.1.9.' }),
     clockStep: z
       .object({
         at: time,
@@ -42,6 +43,10 @@ const quorum = z
     tolerates: count.meta({ description: 'Number of voters that can still fail without losing the quorum.' }),
     stalled: z.array(z.string()).optional().meta({
       description: 'Names of reachable voters that cannot write to the log; absent if there is none.'
+    }),
+    answering: z.array(z.string()).optional().meta({
+      description:
+        'Names of the voters that answer, if they are a majority and still elect no leader; otherwise absent.'
     }),
     brokenLinks: z.array(z.array(z.string())).optional().meta({
       description: 'Names of each pair of running voters that have no connection; absent if there is none.'

@@ -7,6 +7,8 @@
  */
 
 import type { Health, HealthLevel } from '@hivemind/api'
+import { isLogStalled, stalledText } from '@hivemind/api/health'
+import { quorumOf } from '../../../monitoring/evidence/quorum.ts'
 import { metaOf } from '../../../status/status.ts'
 import type { AnyCall, HandlersOf, Service } from '../../call/call.ts'
 
@@ -55,6 +57,8 @@ function checksOf({ node, stopping, tickMs }: Service): readonly Check[] {
   const delay = `p99 delay ${eventLoopDelayMs.toFixed(1)} ms, at most ${EVENT_LOOP_DELAY_MS_MAX} ms is healthy`
   const damage = repair === null ? '' : `the log lost entries through index ${repair.index} and is being repaired`
   const leaderAge = `the last sign of a working leader was ${ageMs} ms ago`
+  const quorum = quorumOf(view)
+  const stall = isLogStalled({ quorum }) ? stalledText(quorum.stalled ?? []) : ''
   return [
     check('agent', 'event-loop', eventLoopDelayMs <= EVENT_LOOP_DELAY_MS_MAX, delay),
     check(
@@ -68,7 +72,7 @@ function checksOf({ node, stopping, tickMs }: Service): readonly Check[] {
     check('data', 'disk', diskFull === null, diskFull ?? 'the disk has room for the log'),
     check('data', 'apply', lag <= APPLY_LAG_MAX && !behind, waiting),
     check('control', 'leader', leader !== null, leader === null ? 'no leader is known' : `${leader.name} leads`),
-    check('control', 'quorum', !degraded, degraded ? view.degradedReason : leaderAge)
+    check('control', 'quorum', !degraded && stall === '', degraded ? view.degradedReason : stall || leaderAge)
   ]
 }
 

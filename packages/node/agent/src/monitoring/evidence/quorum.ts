@@ -4,7 +4,7 @@ import type { NodeId } from '@hivemind/base'
 import { type BrokenLink, cutOffFrom, isReached, type NodeView } from '@hivemind/kernel'
 
 export function quorumOf(
-  { voters, members, stalled }: Pick<NodeView, 'voters' | 'members' | 'stalled'>,
+  { voters, members, stalled, answering }: Pick<NodeView, 'voters' | 'members' | 'stalled' | 'answering'>,
   links: readonly BrokenLink[] = []
 ): Status['quorum'] {
   // This agent does not reach a suspect now, although it may only be slow.
@@ -30,6 +30,7 @@ export function quorumOf(
     reachable: reachable.length,
     tolerates: Math.max(0, fewestFatalFailures(storing, needed, between) - 1),
     ...(stalledNames.length > 0 && { stalled: stalledNames }),
+    ...(answering !== undefined && { answering: [...answering] }),
     ...(brokenLinks.length > 0 && { brokenLinks })
   }
 }
