@@ -6,6 +6,7 @@
 import { backoffMs, ticks } from '@hivemind/base'
 import { DELAY_FACTOR } from './adaptive-timeout.ts'
 import { lastIndexOf } from './log.ts'
+import { randomElectionTimeout } from './role.ts'
 import type { LeaderState, Raft } from './state.ts'
 
 /**
@@ -17,6 +18,12 @@ export function backOff(raft: Raft): void {
   const failed = raft.elections - 1
   if (backoff === undefined || failed === 0) return
   raft.electionTimeout = ticks(backoffMs(failed, backoff.firstTicks, backoff.ticksMax))
+}
+
+/** A denied vote shows a rival rather than a slow disk, so a split vote is repeated as soon as ever. */
+export function endBackoff(raft: Raft): void {
+  if (raft.times.backoff === undefined || raft.elections === 1) return
+  raft.electionTimeout = ticks(Math.min(raft.electionTimeout, raft.electionElapsed + randomElectionTimeout(raft)))
 }
 
 /**

@@ -53,6 +53,15 @@ t.test('a candidate doubles its wait after each failed election, until a leader 
   t.equal(failElection(raft), 'usual')
 })
 
+t.test('a candidate does not wait long after a split vote', async t => {
+  const raft = newNode(A, TIMES)
+  failElection(raft)
+  receive(raft, B, preVote(raft))
+  receive(raft, B, { type: 'vote-reply', term: raft.term, granted: false, pre: false })
+  t.equal(raft.role, 'candidate')
+  t.ok(ticksToChange(raft) <= 15)
+})
+
 t.test('the failed election of another candidate counts too', async t => {
   const raft = newNode(A, TIMES)
   voteForB(raft)

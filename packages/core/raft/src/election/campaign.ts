@@ -16,7 +16,7 @@ import { hasQuorum } from '../membership/quorum.ts'
 import { type Ready, send } from '../ready.ts'
 import { becomeLeader } from '../replication/leader.ts'
 import { becomeFollower, enterTerm, extendElectionTimeout, resetElectionTimer } from '../role.ts'
-import { awaitsOtherCandidate, backOff } from '../slow-disks.ts'
+import { awaitsOtherCandidate, backOff, endBackoff } from '../slow-disks.ts'
 import type { Raft } from '../state.ts'
 
 /** Ask whether an election could be won, without a new term. Thesis 9.6. */
@@ -98,6 +98,7 @@ export function countVote(
     if (!hadWon) raft.electionTimeout = ticks(raft.electionElapsed + raft.times.heartbeatTicks)
     return
   }
+  if (!pre && !granted) endBackoff(raft)
   const canWin = hasQuorum(configuration, id => raft.votes.get(id) !== false)
   if (!canWin) becomeFollower(raft, ready, raft.term, null)
 }

@@ -23,7 +23,7 @@ const UNREPORTED_MS = BEHIND_MS + 10_000
  * A leader may wait five seconds for its disk before it steps down. With this time after that, a write waits less than
  * 15 seconds before a problem says why.
  */
-const LEADERLESS_MS = 7_000
+const LEADERLESS_MS = 6_000
 
 /** Why nothing can be changed. */
 export function quorumFindings(kernel: Kernel, tickMs: number): readonly Finding[] {
