@@ -352,6 +352,8 @@ export interface Lag {
   currentAt: number
   /** Later commit indexes that it has heard and not yet applied, the oldest first. */
   readonly awaited: AwaitedCommit[]
+  /** The last entry that a voter has fetched and is still writing; 0 for none. Raft already counts it as stored. */
+  unwritten: number
   missedTicks: number
   /** The length of the last pause of the process, and the tick until which messages may be from before it. */
   pause: { readonly ticks: number; readonly until: number }

@@ -125,6 +125,8 @@ function dispatch(kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effec
     case 'join-failed':
       return kernel.phase === 'joining' ? handleJoinFailure(kernel, input.error, effects) : undefined
     case 'persisted':
+      if (input.index >= kernel.lag.unwritten) kernel.lag.unwritten = 0
+      return kernel.mode === 'raft' ? stepRaft(kernel, input, effects) : undefined
     case 'flushed':
       return kernel.mode === 'raft' ? stepRaft(kernel, input, effects) : undefined
     case 'pulled':

@@ -22,6 +22,7 @@ const moves = known('moves')
 
 export const REGRESSIONS: readonly Known[] = [
   known('joins')(4600004, 'a plain member refuses a command of the operator, who tries another member'),
+  known('lags')(12, 'a voter that has fetched entries is stale until its disk has them'),
   raft(7, 'a truncation that reaches the disk late removes no committed entry'),
   raft(4413, 'the disk of a source is damaged just after a fetch began to read history from it'),
   raft(4474, 'a node that returns with a later term causes an election'),

@@ -30,6 +30,7 @@ const AFTER_PAUSE_TICKS = 100
 export const startLag = (): Lag => ({
   currentAt: -UNKNOWN_LAG_TICKS,
   awaited: [],
+  unwritten: 0,
   missedTicks: 0,
   pause: { ticks: 0, until: 0 }
 })
@@ -92,8 +93,8 @@ export function updateLag(kernel: Kernel): void {
   }
 }
 
-const hasApplied = ({ control, mode, raft }: Kernel, { commit, stored }: AwaitedCommit): boolean =>
-  control.appliedIndex >= commit && (mode === 'follow' || hasStored(raft, stored))
+const hasApplied = ({ control, mode, raft, lag }: Kernel, { commit, stored }: AwaitedCommit): boolean =>
+  control.appliedIndex >= commit && (mode === 'follow' || (lag.unwritten === 0 && hasStored(raft, stored)))
 
 function becomeCurrent({ lag }: Kernel, at: number): void {
   lag.currentAt = Math.max(lag.currentAt, at)

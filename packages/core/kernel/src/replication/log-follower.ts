@@ -139,6 +139,7 @@ function persistMissing(kernel: Kernel, entries: readonly Entry[], effects: Effe
   const first = missing[0]
   const last = missing.at(-1)
   if (first === undefined || last === undefined) return
+  if (kernel.mode === 'raft') kernel.lag.unwritten = last.index
   // Everything is committed, so a restart may apply it at once and knows its epoch.
   effects.push({
     type: 'persist',
