@@ -177,8 +177,9 @@ export const AGENT: readonly Mutant[] = [
     rows: ['C2', 'C3'],
     file: 'http/handlers/cluster/log.ts',
     bug: 'an incomplete export ends without an error',
-    text: '  if (rows.length === 0) throw',
-    becomes: '  if (rows.length === 0) return { bytes: Buffer.alloc(0), count: Infinity }\n  if (rows.length < 0) throw'
+    text: '\n  if (rows.length === 0) throw',
+    becomes:
+      '\n  if (rows.length === 0) return { bytes: Buffer.alloc(0), count: Infinity }\n  if (rows.length < 0) throw'
   },
   {
     id: 'agent-two-names-for-one-command',
