@@ -16,8 +16,11 @@ export const neededRows =
       (await client.call('resource-list', { query: { kind, selector } })).items
     const names = (entries.get(path.join('.')) ?? []).map(({ key }) => key)
     // The entries of shipped sections may refer to each other, and not all of their keys are names of resources.
-    if (names.length > 0 && path[0] !== RESOURCES) return await list()
+    const isShipped = path[0] !== RESOURCES
+    if (isShipped && names.length > 0) return await list()
     const rows = source === undefined ? [] : await list(`${SOURCE_TAG}=${source}`)
+    // What a removal takes away depends on the others too, as when a general route would serve a protected path.
+    if (isShipped && rows.length > 0) return await list()
     const missing = new Set(names).difference(new Set(rows.map(({ name }) => name)))
     const count = kinds.find(({ name }) => name === kind)?.resources ?? 0
     if (missing.size * ROWS_PER_CALL > count) return await list()

@@ -36,8 +36,12 @@ t.test('of a large kind, only the resources of the source and the named ones are
 })
 
 t.test('a section without entries is read only for pruning', async t => {
-  t.strictSame((await read(['users'], [], 100_000, 'main')).rows, ['own', 'dropped'])
+  t.strictSame((await read(['resources', 'site'], [], 100_000, 'main')).rows, ['own', 'dropped'])
   t.strictSame((await read(['users'], [], 100_000)).asked, [])
+})
+
+t.test('a shipped kind is read whole if one of its resources could be pruned', async t => {
+  t.strictSame((await read(['routes'], [], 100_000, 'main')).rows, ['own', 'dropped', 'foreign', 'other'])
 })
 
 t.test('a small kind, and a shipped one with entries, are read whole', async t => {
