@@ -110,8 +110,8 @@ export function createLocalNode(parts: LocalNodeParts): LocalNode {
     ...exportAndBackup(parts),
     readableIndex: () => runtime.appliedIndex.value,
     searchLog: search => runtime.indexes.search.find(search),
-    skipToType: (type, from, through) =>
-      runtime.indexes.search.skipToType(type, from, through, runtime.appliedIndex.value),
+    skipToType: (type, from, through, isLate) =>
+      runtime.indexes.search.skipToType(type, from, through, runtime.appliedIndex.value, isLate),
     objects: runtime.indexes.objects,
     events: runtime.events,
     waitForApplied: (index, deadlineMs) => runtime.waitForApplied(index, deadlineMs),

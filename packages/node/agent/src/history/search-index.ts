@@ -106,11 +106,18 @@ export class SearchIndex {
 
   /**
    * @param end - the last entry that can be read
-   * @returns the first entry of a range that may have a type, or the one after the range
+   * @returns the first entry of a range that may have a type or was not reached in time, or the one after the range
    */
-  async skipToType(type: string, from: number, through: number, end: number): Promise<number> {
+  async skipToType(
+    type: string,
+    from: number,
+    through: number,
+    end: number,
+    isLate: Search['isLate']
+  ): Promise<number> {
     await this.#options.namesSaved()
     for (let next = from; next <= through; next = lastOfBlockWith(next) + 1) {
+      if (isLate()) return next
       const summary = await this.#summaryOf(blockOf(next), end, () => true)
       // The caller must notice a compaction.
       if (summary === null || summary.types.includes(type) || next < this.#options.wal.first()) return next

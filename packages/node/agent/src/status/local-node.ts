@@ -195,7 +195,7 @@ export interface LocalNode {
   /** Find entries by actor and object. */
   searchLog(search: Search): Promise<Matches>
   /** The first entry of a range that may have a type, or the one after the range. */
-  skipToType(type: string, from: number, through: number): Promise<number>
+  skipToType(type: string, from: number, through: number, isLate: () => boolean): Promise<number>
   readonly objects: ObjectEntries
   /** Resolves when entry `index` is applied. @throws {HivemindError} HIVE_READ_TIMEOUT */
   waitForApplied(index: Index, deadlineMs: number): Promise<void>

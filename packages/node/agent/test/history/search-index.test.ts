@@ -151,7 +151,8 @@ t.test('a filter by type skips the complete blocks that lack the type, without r
     return await wal.read(...given)
   }
   const searchIndex = new SearchIndex({ db, wal: { first: () => wal.first(), read }, ...NO_STATE })
-  const skip = (type: string, from: number, through = END) => searchIndex.skipToType(type, from, through, END)
+  const skip = (type: string, from: number, through = END) =>
+    searchIndex.skipToType(type, from, through, END, () => false)
   t.equal(await skip('unknown', 1), 5 * BLOCK_ENTRIES + 1)
   reads = 0
   t.equal(await skip('shop.ordered', 1), BLOCK_ENTRIES + 1)

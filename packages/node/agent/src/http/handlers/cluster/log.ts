@@ -116,10 +116,12 @@ async function readType(node: LocalNode, from: number, end: number, limit: numbe
   const through = Math.min(end, from + FILTERED_ROWS_MAX - 1)
   const rows: LogRow[] = []
   const bytes = { read: 0, kept: 0 }
+  const lateMs = performance.now() + PAGE_MS
+  const isLate = (): boolean => performance.now() > lateMs
   const isFull = (): boolean => rows.length === limit || bytes.kept >= READ_BYTES_MAX
   let next = from
   while (next <= through && !isFull() && bytes.read < FILTERED_BYTES_MAX) {
-    next = await node.skipToType(type, next, through)
+    next = await node.skipToType(type, next, through, isLate)
     const count = Math.min(through, lastOfBlockWith(next)) - next + 1
     const read = count > 0 ? await node.readLog(index(next), count) : []
     if (read.length === 0) break
