@@ -5,14 +5,17 @@ import { request } from 'node:http'
 import { index, wallMs } from '@hivemind/base'
 import * as fc from 'fast-check'
 import t from 'tap'
-import { EncodedAnswer, encodeIfLarge, withItems } from '../../src/http/routing/large-answers.ts'
+import { EncodedAnswer, encodedIfLarge, withItems } from '../../src/http/routing/large-answers.ts'
 import { FakeNode } from './fixtures/fake-node.ts'
 import { startServer, type TestServer } from './fixtures/server.ts'
 
 const COUNT = 20_000
 
+const asker = (actor = 'ann', isWaiting = () => true) =>
+  ({ route: 'resource-list', caller: { actor }, isWaiting }) as const
+
 async function textOf(answer: unknown): Promise<string> {
-  const encoded = await encodeIfLarge('resource-list', answer, () => true)
+  const encoded = await encodedIfLarge(asker(), async () => answer)
   return encoded instanceof EncodedAnswer ? Buffer.concat(encoded.pieces).toString() : JSON.stringify(encoded)
 }
 
@@ -28,7 +31,7 @@ t.test('the text is that of JSON.stringify', async t => {
   for (const length of [0, 63, 64, 65, 128]) {
     const items = Array.from({ length }, (_, at) => at)
     t.equal(await textOf({ items: items.values(), meta: {} }), JSON.stringify({ items, meta: {} }))
-    t.strictSame(await withItems({ items: items.values() }), { items })
+    t.strictSame(await withItems(asker(), async () => ({ items: items.values() })), { items })
   }
 })
 
@@ -38,10 +41,29 @@ t.test('the work ends when the caller has gone', async t => {
     .values()
     .map(() => ++made)
   await t.rejects(
-    encodeIfLarge('resource-list', { items }, () => made < 1_000),
+    encodedIfLarge(
+      asker('ann', () => made < 1_000),
+      async () => ({ items })
+    ),
     { code: 'HIVE_CANCELLED' }
   )
   t.ok(made < 2_000)
+})
+
+t.test('a caller gets one table at a time, and keeps no other caller waiting', async t => {
+  const begun: string[] = []
+  const first = Promise.withResolvers<object>()
+  const ask = (actor: string, answer: Promise<object>) =>
+    encodedIfLarge(asker(actor), () => {
+      begun.push(actor)
+      return answer
+    })
+  const ofViewer = [ask('viewer', first.promise), ask('viewer', Promise.resolve({}))]
+  await ask('admin', Promise.resolve({}))
+  t.strictSame(begun, ['viewer', 'admin'])
+  first.resolve({})
+  await Promise.all(ofViewer)
+  t.strictSame(begun, ['viewer', 'admin', 'viewer'])
 })
 
 /** A node with many children of one parent. `onRead` is called while a list is made, at each child. */

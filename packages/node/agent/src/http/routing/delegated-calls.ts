@@ -40,7 +40,9 @@ export async function answerDelegated(
     const request = { id: requestIdOf({ headers: {} }), headers: { accept } }
     const reply = { code: () => undefined, header: () => undefined }
     const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, tickMs), request, reply }
-    const answer = await withItems(await carryOut(route, service, handlers, given))
+    const endMs = performance.now() + given.deadlineMs
+    const asker = { route, caller, isWaiting: () => performance.now() < endMs }
+    const answer = await withItems(asker, () => carryOut(route, service, handlers, given))
     return answer instanceof Streamed ? whileAuthorised(answer, end => superviseStream(gate, caller, end)) : answer
   } finally {
     admission.end()

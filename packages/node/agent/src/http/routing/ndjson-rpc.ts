@@ -27,7 +27,7 @@ import { readJson } from '../gate/json-input.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { AccessLogSampler, type CallRecord } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
-import { EncodedAnswer, encodeIfLarge } from './large-answers.ts'
+import { EncodedAnswer, encodedIfLarge } from './large-answers.ts'
 import { carryOut, hasOneAnswer, parseDeadline, type WayIn } from './router.ts'
 import { CallLines, headOf, type RpcRequest, readLine } from './rpc-lines.ts'
 
@@ -237,9 +237,10 @@ class RpcConnection {
     const { params, query = {}, body } = line
     const deadlineMs = parseDeadline(line.deadlineMs, service.tickMs)
     const given = { params, query, body, caller, deadlineMs, request: { id, headers: {} }, reply }
-    const answer = await carryOut(name, service, handlers, given)
+    const asker = { route: name, caller, isWaiting: () => this.#socket.writable }
+    const answer = await encodedIfLarge(asker, () => carryOut(name, service, handlers, given))
     if (answer instanceof Streamed) throw new TypeError(`the route ${name} streams`)
-    return await encodeIfLarge(name, answer, () => this.#socket.writable)
+    return answer
   }
 
   /** Answers of the same tick share one write. */

@@ -12,7 +12,7 @@ import type { Gate } from '../gate/gate.ts'
 import { writeDirectly } from '../streams/direct-write.ts'
 import type { Pieces } from '../streams/stalled-readers.ts'
 import { type Connection, Streamed } from '../streams/streamed.ts'
-import { EncodedAnswer, encodeIfLarge } from './large-answers.ts'
+import { EncodedAnswer, encodedIfLarge } from './large-answers.ts'
 import { readWithAge } from './stale-reads.ts'
 
 /** The longest deadline that a caller may set. */
@@ -44,9 +44,9 @@ export function addRoutes(app: FastifyInstance, service: Service, handlers: Hand
         const deadlineMs = parseDeadline(request.headers[DEADLINE_HEADER], service.tickMs)
         const { caller } = request
         const given = { ...partsOf(request), caller, deadlineMs, request, reply }
-        const answer = await request.admission.during(
-          async () =>
-            await encodeIfLarge(name, await carryOut(name, service, handlers, given), () => !reply.raw.destroyed)
+        const asker = { route: name, caller, isWaiting: () => !reply.raw.destroyed }
+        const answer = await request.admission.during(() =>
+          encodedIfLarge(asker, () => carryOut(name, service, handlers, given))
         )
         if (answer instanceof EncodedAnswer) return await sendLarge(answer, service, reply)
         if (!(answer instanceof Streamed)) return answer
