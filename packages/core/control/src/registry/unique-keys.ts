@@ -17,11 +17,15 @@ type KeyTables = Pick<Control, 'keys' | 'resources'>
 /** The key by which a resource's name is unique among those of its kind. */
 export const nameKey = (kind: string, name: string): string => `name-${kind}/${name}`
 
+/** Find a resource without a scan. Another one can hold the key of an unused name as an explicit key. */
+export function resourceNamed({ resources, keys }: KeyTables, kind: string, name: string): Resource | undefined {
+  const holder = resources.get(keys.get(nameKey(kind, name))?.resource ?? '')
+  return holder?.kind === kind && holder.name === name ? holder : undefined
+}
+
 /** The resources of all kinds that have a name. */
 export const resourcesNamed = (control: KeyTables & Pick<Control, 'idsByKind'>, name: string): readonly Resource[] =>
-  [...control.idsByKind.keys()].flatMap(
-    kind => control.resources.get(control.keys.get(nameKey(kind, name))?.resource ?? '') ?? []
-  )
+  [...control.idsByKind.keys()].flatMap(kind => resourceNamed(control, kind, name) ?? [])
 
 /** All keys of a resource: its name, the explicit ones, and those that its definition claims. */
 export const keysOf = ({

@@ -1,7 +1,7 @@
 /** Finds the members and resources that a call names, for the handlers of several nouns. */
 import { errorOf } from '@hivemind/api/internal'
 import { didYouMean, HivemindError } from '@hivemind/base'
-import { type Control, nameKey, type Resource } from '@hivemind/control'
+import type { Control } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import type { AnyCall } from './call.ts'
 import { catchUp } from './write-commands.ts'
@@ -43,13 +43,6 @@ export function unknownMember({ node }: Pick<AnyCall, 'node'>, name: string): Hi
     })
   )
 }
-
-/** Find a resource without a scan, through the unique key that each resource holds for its kind and name. */
-export const resourceNamed = (
-  { resources, keys }: Pick<Control, 'resources' | 'keys'>,
-  kind: string,
-  name: string
-): Resource | undefined => resources.get(keys.get(nameKey(kind, name))?.resource ?? '')
 
 export const unknownRole = ({ roles }: Pick<Control, 'roles'>, name: string): HivemindError =>
   new HivemindError(

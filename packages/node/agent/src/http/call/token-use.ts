@@ -4,10 +4,9 @@
  * No call waits for this write. If it fails, for example without a quorum, this agent tries again on the next day.
  */
 import { readAccessToken } from '@hivemind/api/internal'
-import { TOKEN_KIND } from '@hivemind/control'
+import { resourceNamed, TOKEN_KIND } from '@hivemind/control'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { DelegatedCall } from './delegation.ts'
-import { resourceNamed } from './lookups.ts'
 import { draft } from './write-commands.ts'
 
 const DEADLINE_MS = 10_000

@@ -11,6 +11,7 @@ import {
   fenceOf,
   findLogin,
   readToken,
+  resourceNamed,
   TOKEN_KIND
 } from '@hivemind/control'
 import { missingRight } from '@hivemind/role/protocol'
@@ -21,7 +22,6 @@ import { askerOf, CUT_OFF, checkAccess, checkOperation, requirePermission } from
 import { removeAccess } from '../../call/access-removal.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
 import { requireCurrentState } from '../../call/current-state.ts'
-import { resourceNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 type AccessCall = Call<'access-show'>

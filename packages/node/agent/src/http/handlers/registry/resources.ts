@@ -16,6 +16,7 @@ import {
   childrenOf,
   PERSON_KIND,
   type Resource,
+  resourceNamed,
   resourcesNamed,
   resourcesOfKind,
   tokensEndingWith
@@ -26,7 +27,7 @@ import type { Applied } from '../../../status/local-node.ts'
 import { checkDraft, checkOperation } from '../../auth/authorisation.ts'
 import { grantsAccess, removeAccess } from '../../call/access-removal.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
-import { findMember, resourceNamed } from '../../call/lookups.ts'
+import { findMember } from '../../call/lookups.ts'
 import { observationsOf } from '../../call/observations.ts'
 import { admitRemoval, admitWrite, checkWriteLosses, type ResourceDraft } from '../../call/resource-admission.ts'
 import {

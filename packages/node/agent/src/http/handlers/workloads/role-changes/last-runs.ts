@@ -1,8 +1,7 @@
 /** A renamed role takes over the last runs of its schedules, so that it makes up for a run that was due in between. */
-import { type EntryBodies, resourcesOfKind } from '@hivemind/control'
+import { type EntryBodies, resourceNamed, resourcesOfKind } from '@hivemind/control'
 import { LAST_RUN_KIND } from '@hivemind/role/protocol'
 import type { Call } from '../../../call/call.ts'
-import { resourceNamed } from '../../../call/lookups.ts'
 import { draft, newResourceId, proposeOne } from '../../../call/write-commands.ts'
 import { formerRoles } from './kept-setup.ts'
 
