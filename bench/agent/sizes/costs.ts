@@ -14,7 +14,7 @@ export interface Cost extends Answer {
   readonly gcMs: number
 }
 
-const IDLE_MS = 3_000
+const IDLE = { samples: 15, ms: 1_000 } as const
 /** A call that is cheaper is repeated, because one run would measure noise. */
 const REPEATED_BELOW_MS = 200
 
@@ -28,11 +28,12 @@ export class Meter {
     this.#directory = monitorDirectory
   }
 
-  /** Find out what the agent uses without calls. */
+  /** Find out what the agent uses without calls. The quietest second counts, since earlier work may still go on. */
   async calibrate(): Promise<void> {
     this.#idleShare = 0
-    const { cpuMs } = await this.once(() => pause(IDLE_MS, { bytes: 0, error: '' }))
-    this.#idleShare = cpuMs / IDLE_MS
+    const samples: Cost[] = []
+    while (samples.length < IDLE.samples) samples.push(await this.once(() => pause(IDLE.ms, { bytes: 0, error: '' })))
+    this.#idleShare = Math.min(...samples.map(({ cpuMs }) => cpuMs)) / IDLE.ms
   }
 
   async once(work: Call['run']): Promise<Cost> {
