@@ -9,7 +9,7 @@ import {
   linksObjects,
   ownDependenciesOf
 } from '@hivemind/catalogue/dependencies'
-import { type Control, nameKey, type Resource, resourcesOfKind } from '@hivemind/control'
+import { type Control, type Resource, resourceNamed, resourcesOfKind } from '@hivemind/control'
 
 export type DefiningTables = Readonly<Pick<Control, 'resources' | 'kinds' | 'keys' | 'idsByKind' | 'changedResources'>>
 type Stated = ReadonlyArray<Dependency | Halt>
@@ -62,10 +62,9 @@ export class Definitions {
 
   /** If `app/shop` and `hivemind-app/shop` both exist, it is the one that was changed last. */
   resource(object: string): Resource | undefined {
-    const { resources, keys } = this.#control
     const { kind, name } = partsOf(object)
     return [kind, `hivemind-${kind}`]
-      .flatMap(one => resources.get(keys.get(nameKey(one, name))?.resource ?? '') ?? [])
+      .flatMap(one => resourceNamed(this.#control, one, name) ?? [])
       .filter(one => objectOf(one) === object)
       .sort((one, other) => other.changedIndex - one.changedIndex)[0]
   }
