@@ -5,8 +5,8 @@ export const errors = defineErrors({
   HIVE_FILE_REFUSED: {
     about: 'A YAML or Compose file cannot be read, or asks for something that hivemind cannot do.',
     hint:
-      'Change the lines listed in the message. docs/reference/compose.md lists the keys of Compose files, and ' +
-      'docs/how-to/configuration.md those of hivemind.yaml.',
+      'Change the lines listed in the message. For the allowed keys, see docs/reference/compose.md (Compose files) ' +
+      'or docs/how-to/configuration.md (hivemind.yaml).',
     exit: EXIT.usage,
     status: 400,
     changed: 'no',
