@@ -35,7 +35,7 @@ const ROLE = `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 export const role = defineRole({
   name: 'pages', version: '1.0.0', holders: 'every', config: z.object({ level: z.string().default('info') }),
-  kinds: { site: { type: 'object', properties: { port: { type: 'integer' } } } }, watches: { resources: ['site'] },
+  kinds: { site: { type: 'object', properties: { port: { type: 'integer', key: 'port' } } } }, watches: { resources: ['site'] },
   select: () => 0, reconcile () {}, actions: { rest: { input: z.object({}), run () {} } }
 })
 `
@@ -136,6 +136,13 @@ t.test('the configuration of a cluster', { skip }, async t => {
     t.equal(refused.code, 2)
     for (const key of ['networks.lan', 'pools.px', 'routes.shop', 'dns.www', 'users.ada', 'cron.nightly'])
       t.match(refused.stderr, new RegExp(`hivemind.yaml:\\d+: ${key}`))
+    t.same(await versions(), before)
+  })
+
+  await t.test('is refused if two entries claim one key', async t => {
+    const before = await versions()
+    const twins = text.replace('    blog:\n', '    one:\n      port: 90\n    two:\n      port: 90\n$&')
+    t.match(await run('apply', twins), { code: 2, stderr: /resources.site.two.*port-90.*resources.site.one/ })
     t.same(await versions(), before)
   })
 

@@ -74,7 +74,7 @@ export {
   processOf
 } from './processes/processes.ts'
 export { planProcessUpdate, templateStateOf } from './processes/update.ts'
-export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
+export { newKeysOf, withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
 export { textFields } from './registry/schema.ts'
 export { addedFields, narrowingOf, withFormatsOf } from './registry/schema-versions.ts'
 export { KEY } from './registry/shape.ts'

@@ -25,6 +25,10 @@ export function checkSpelling(control: Control, entry: KnownEnvelope): ErrorDeta
   return null
 }
 
+/** The keys that a draft would take from the free ones. */
+export const newKeysOf = (control: Control, draft: Draft): string[] =>
+  newKeys(control, draft as Fact).map(([key]) => key)
+
 /** Keys that an entry claims, except those that its resource holds already. */
 function newKeys(control: Control, { type, body }: Fact): readonly NewKey[] {
   switch (type) {

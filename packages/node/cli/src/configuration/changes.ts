@@ -6,6 +6,7 @@ import {
   isSame,
   type Present,
   type Section,
+  SOURCE_TAG,
   type Spec
 } from '@hivemind/command/configuration'
 import { isRow } from '@hivemind/command/roles'
@@ -58,8 +59,12 @@ function changeOf(
   if (present?.owner !== undefined) return `it belongs to ${present.owner}`
   try {
     const spec = section.isPublic ? entry.spec : restore(entry.spec, present?.spec ?? {})
-    if (present !== undefined && isSame(spec, present.spec)) return null
-    if ((present?.source ?? source) !== source) return `the source ${present?.source} has created it; change it there`
+    const creator = present?.source ?? source
+    if (present !== undefined && isSame(spec, present.spec))
+      return source === undefined || creator === source
+        ? null
+        : `the source ${creator} has created it, and would prune it; remove it here, or tag it ${SOURCE_TAG}=${source}`
+    if (creator !== source) return `the source ${creator} has created it; change it there`
     return { section, key: entry.key, wanted: { ...entry, spec }, present }
   } catch (error) {
     if (error instanceof SyntaxError) return error.message

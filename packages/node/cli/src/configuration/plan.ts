@@ -13,6 +13,7 @@ import { errorOf } from '@hivemind/command'
 import {
   ANY_ROLE,
   type Change,
+  duplicates,
   isSame,
   isTransient,
   type Outcome,
@@ -125,7 +126,8 @@ export class Plan {
     problems: Remark[],
     handles: (change: Change, error: HivemindError) => boolean
   ): Promise<void> {
-    for (const [change, outcome] of await this.#tryAll(changes)) {
+    const outcomes = await this.#tryAll(changes)
+    for (const [change, outcome] of outcomes) {
       const { error } = outcome
       if (error === undefined) this.#accept(change, outcome)
       else if (isTransient(error)) throw error
@@ -134,7 +136,8 @@ export class Plan {
         this.#set(change, 'waiting', [`it is waiting for a node with the role ${this.#roleOf(change)} to validate it`])
       else problems.push(remarkOn(change, error.message))
     }
-    if (problems.length > 0) throw errorAbout(problems)
+    const all = [...problems, ...doubleClaims(changes, outcomes)]
+    if (all.length > 0) throw errorAbout(all)
     this.#holdRemovals()
   }
 
@@ -240,6 +243,15 @@ const DEPENDS_ON_ROLE: ReadonlySet<string> = new Set([
 const codeOf = (spec: Spec): Spec => pickFields(spec, CODE_FIELDS)
 
 export const titleOf = ({ section, key }: Change): string => `${section.noun} ${key}`
+
+function doubleClaims(changes: readonly Change[], outcomes: ReadonlyMap<Change, Outcome>): readonly Remark[] {
+  const claims = new Map(changes.map(change => [change.wanted, outcomes.get(change)?.claims]))
+  return duplicates(
+    changes.flatMap(({ wanted }) => wanted ?? []),
+    entry => claims.get(entry) ?? [],
+    ({ place }, key) => `the unique key ${key} is also claimed by ${place.key}`
+  )
+}
 
 const remarkOn = (change: Change, message: string): Remark => ({
   ...(change.wanted?.place ?? { file: '--prune', line: 0, key: titleOf(change) }),

@@ -261,6 +261,12 @@ t.test('only what the source has created is pruned', t => {
   t.same(changing('older.example')(), ['change route older.example'])
   t.match(reasonsOf(changing('other.example')), [/^f:4: .*the source team/])
   t.match(reasonsOf(changing('taken.example')), [/^f:4: .*the application shop/])
+  const unchanged = 'routes:\n  other.example: { to: [service:web] }'
+  t.match(
+    reasonsOf(() => planOf(HEAD + unchanged, cluster)),
+    [/^f:4: .*the source team .*would prune it/]
+  )
+  t.same(planOf(`hivemind: 1\n${unchanged}`, cluster), [], 'a file without a source claims nothing')
   t.end()
 })
 

@@ -85,21 +85,20 @@ interface Written {
 /** Create or change a resource. */
 export async function writeResource({ present }: Change, written: Written, session: Session): Promise<Outcome> {
   const { context, client, cluster, reason, isDryRun } = session
-  async function send(accept?: string[]): Promise<void> {
+  async function send(accept?: string[]): Promise<Pick<Outcome, 'claims'>> {
     const terms = { reason, ...dryRunOf(isDryRun), ...(accept && { accept }) }
     if (present?.row === undefined)
-      await client.call('resource-create', { body: { ...written, tags: sourceTags(session), ...terms } })
-    else {
-      const body = { definition: written.definition, version: present.version, ...terms }
-      await client.call('resource-change', { params: { name: present.row.id }, body })
-    }
+      return (await client.call('resource-create', { body: { ...written, tags: sourceTags(session), ...terms } })).item
+    const body = { definition: written.definition, version: present.version, ...terms }
+    return (await client.call('resource-change', { params: { name: present.row.id }, body })).item
   }
   if (!isDryRun) {
     await send()
     return {}
   }
-  const { losses } = await tryAccepting(send)
-  return { losses: [...losses, ...(await lossesOfWrite(context, cluster.roles, present?.row ?? null, written))] }
+  const { result, losses } = await tryAccepting(send)
+  const more = await lossesOfWrite(context, cluster.roles, present?.row ?? null, written)
+  return { losses: [...losses, ...more], claims: result.claims }
 }
 
 export async function removeResource({ present }: Change, session: Session): Promise<Outcome> {

@@ -78,6 +78,8 @@ export interface Outcome {
   readonly notes?: readonly string[]
   /** What a dry run has found that the change takes away. */
   readonly losses?: readonly DeclaredImpact[]
+  /** The unique keys that a dry run has found free, and that the change would take. */
+  readonly claims?: readonly string[] | undefined
   /** The entry as the cluster would store it, for sections whose defaults only the cluster knows. */
   readonly spec?: Spec
 }
@@ -168,14 +170,15 @@ export const pickFields = (fields: Spec, names: readonly string[], defaults: Spe
 export function duplicates(
   entries: readonly Entry[],
   valuesOf: (entry: Entry) => readonly string[],
-  message: (earlier: Entry) => string
+  message: (earlier: Entry, value: string) => string
 ): readonly Remark[] {
   const first = new Map<string, Entry>()
   return entries.flatMap(entry => {
     const values = valuesOf(entry)
-    const earlier = values.map(value => first.get(value)).find(one => one !== undefined)
+    const shared = values.find(value => first.has(value)) ?? ''
+    const earlier = first.get(shared)
     for (const value of values) if (!first.has(value)) first.set(value, entry)
-    return earlier === undefined ? [] : [{ ...entry.place, message: message(earlier) }]
+    return earlier === undefined ? [] : [{ ...entry.place, message: message(earlier, shared) }]
   })
 }
 

@@ -80,7 +80,10 @@ const resourceShown = resource
   .meta({ id: 'ResourceShown' })
 
 const resourceWritten = written
-  .extend({ resource: z.object({ id: z.string(), kind: z.string(), name: z.string(), version: z.int().min(0) }) })
+  .extend({
+    resource: z.object({ id: z.string(), kind: z.string(), name: z.string(), version: z.int().min(0) }),
+    claims: z.array(z.string()).optional().meta({ description: 'The new unique keys that a dry run would claim.' })
+  })
   .meta({ id: 'ResourceWritten' })
 
 const kindAndName = { kind: z.string(), name: z.string() }

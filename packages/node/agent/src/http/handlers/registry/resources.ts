@@ -1,5 +1,5 @@
 /** The handlers for resources, which hold the desired state of everything that the cluster manages by name. */
-import type { Resource as ApiResource, ResourceOutcome } from '@hivemind/api'
+import type { Resource as ApiResource, ResourceOutcome, Written } from '@hivemind/api'
 import { errorOf, problemOf } from '@hivemind/api/internal'
 import {
   canonical,
@@ -14,6 +14,7 @@ import {
 import {
   type Control,
   childrenOf,
+  newKeysOf,
   PERSON_KIND,
   type Resource,
   resourceNamed,
@@ -75,7 +76,7 @@ export const handlers: HandlersOf<'resources'> = {
     await checkWriteLosses(call, [entry], { accept })
     const written =
       dryRun === true
-        ? await checkOne(call, entry)
+        ? await tryWrite(call, entry)
         : await proposeRepeatable(call, entry, 'HIVE_RESOURCE_TAKEN', () => {
             const found = call.node.control().resources.get(id)
             return found?.version === 1 && contentOf(found) === contentOf(entry.body) ? found.createdIndex : null
@@ -100,7 +101,7 @@ export const handlers: HandlersOf<'resources'> = {
       }
       const entry = await admitWrite(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
       await checkWriteLosses(call, [entry], { accept })
-      const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
+      const written = await (dryRun === true ? tryWrite : proposeOne)(call, entry)
       await waitForApplied(call, written.index)
       const resource = { id, kind: before.kind, name: fact.name, version: fact.from + 1 }
       return one(call, 'ResourceChanged', { ...written, resource }, 'linearizable')
@@ -155,6 +156,11 @@ export const handlers: HandlersOf<'resources'> = {
     })
     return list(call, 'ResourceOutcomeList', items)
   }
+}
+
+/** A dry run sees one write at a time. With its keys, the caller can find two writes that claim the same one. */
+async function tryWrite(call: AnyCall, entry: ResourceDraft): Promise<Written & { claims: string[] }> {
+  return { ...(await checkOne(call, entry)), claims: newKeysOf(call.node.control(), entry) }
 }
 
 type ResourcesById = ReadonlyMap<string, Resource>
