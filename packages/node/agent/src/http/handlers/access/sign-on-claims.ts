@@ -5,7 +5,15 @@
  * with a suffix if that name is taken.
  */
 import { hash } from 'node:crypto'
-import { type Control, groupsIn, nameKey, PERSON_KIND, type Resource, type SignOnProvider } from '@hivemind/control'
+import {
+  type Control,
+  groupsIn,
+  nameKey,
+  PERSON_KIND,
+  type Resource,
+  resourcesOfKind,
+  type SignOnProvider
+} from '@hivemind/control'
 
 export type Claims = Readonly<Record<string, unknown>>
 
@@ -27,14 +35,14 @@ export const userNameOf = (claims: Claims): string =>
 
 /** Find the person who signs in. A new one gets a valid name that nobody else has. */
 export function identify(
-  { resources, keys }: Pick<Control, 'resources' | 'keys'>,
+  control: Pick<Control, 'resources' | 'idsByKind' | 'keys'>,
   issuer: string,
   claims: Claims
 ): Identity {
   const subject = `${issuer} ${String(claims['sub'])}`
   const userName = userNameOf(claims)
   // Release 0.1.1 added another person when a user was renamed at the provider.
-  const known = [...resources.values()].filter(one => one.kind === PERSON_KIND && one.definition['subject'] === subject)
+  const known = resourcesOfKind(control, PERSON_KIND).filter(one => one.definition['subject'] === subject)
   const person = known.find(({ name }) => name === userName) ?? known[0]
   if (person !== undefined) return { subject, name: person.name, person }
   const plain = userName
@@ -43,7 +51,7 @@ export function identify(
     .replace(/[^A-Za-z0-9._-]+/g, '-')
     .replace(/^[._-]+/, '')
     .slice(0, NAME_MAX)
-  const isFree = plain !== '' && !keys.has(nameKey(PERSON_KIND, plain))
+  const isFree = plain !== '' && !control.keys.has(nameKey(PERSON_KIND, plain))
   return {
     subject,
     name: isFree ? plain : `${plain || 'person'}-${hash('sha256', subject, 'hex').slice(0, 8)}`,
