@@ -87,6 +87,10 @@ t.test('flushes of two seconds on all voters cause no election, cost no lease, a
   const flushesWithin = (bound: string): number =>
     Number(metrics.split(`hivemind_log_flush_seconds_bucket{le="${bound}"} `)[1]?.split('\n')[0])
   t.ok(flushesWithin('+Inf') > flushesWithin('1'), 'the metric has the slow flushes')
+  await timed(t, 'a role starts on the leader', async () => {
+    await site.run(`role enable ${site.write('on-a.ts', leasedRole('on-a', site.path('releases')))} --on a`)
+    await site.holder('on-a')
+  })
   t.strictSame([await termOf('a'), releases()], [term, ''])
   for (const end of ends) end()
   await timed(t, 'the problems of the idle cluster end', heal)

@@ -82,6 +82,13 @@ export async function replaceFile(path: string, content: Content, options: Repla
   await replacing.run(key, async () => await replace(key, content, options))
 }
 
+/** Remove a file now, and again after the calls of `replaceFile` that would bring it back. It is not flushed. */
+export function removeFile(path: string): void {
+  const key = resolve(path)
+  rmSync(key, { force: true })
+  if (replacing.has(key)) void replacing.run(key, async () => await rm(key, { force: true }))
+}
+
 async function replace(
   path: string,
   content: Content,

@@ -16,6 +16,7 @@ export {
   readAtMost,
   readIfAny,
   removeDurably,
+  removeFile,
   renameDurably,
   replaceFile,
   replaceFileSync,

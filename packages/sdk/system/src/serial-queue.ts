@@ -23,6 +23,11 @@ export class SerialQueue {
 export class KeyedQueue {
   readonly #queues = new Map<string, SerialQueue>()
 
+  /** Whether work for the key runs or waits. */
+  has(key: string): boolean {
+    return this.#queues.has(key)
+  }
+
   async run<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
     const queue = this.#queues.getOrInsertComputed(key, () => new SerialQueue())
     const result = queue.run(work)

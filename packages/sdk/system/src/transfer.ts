@@ -7,10 +7,10 @@
  * 3. The file gets its final name only when it is complete, so a reader never finds a part of it.
  */
 import { createHash } from 'node:crypto'
-import { closeSync, createReadStream, fsyncSync, openSync, rmSync, statSync } from 'node:fs'
+import { createReadStream, rmSync, statSync } from 'node:fs'
 import { rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { renameDurably, syncFile } from './files.ts'
+import { syncFile } from './files.ts'
 
 /** Ends the name of a file that is not complete. */
 export const PARTIAL_SUFFIX = '.part'
@@ -63,17 +63,6 @@ export class PartialFile {
   async commit({ durable }: { readonly durable: boolean }): Promise<void> {
     await rename(this.path, this.#target)
     if (durable) await syncFile(dirname(this.#target))
-  }
-
-  /** Sync the content, rename it and sync the name in one step, so no other task sees the file too early. */
-  commitSync(): void {
-    const file = openSync(this.path, 'r')
-    try {
-      fsyncSync(file)
-    } finally {
-      closeSync(file)
-    }
-    renameDurably(this.path, this.#target)
   }
 }
 

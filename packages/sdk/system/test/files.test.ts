@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { readAtMost, readIfAny, replaceFile, replaceFileSync } from '../src/index.ts'
+import { readAtMost, readIfAny, removeFile, replaceFile, replaceFileSync } from '../src/index.ts'
 
 for (const replace of [replaceFile, replaceFileSync]) {
   t.test(`${replace.name} leaves only the new content, for its owner`, async t => {
@@ -40,6 +40,20 @@ t.test('of several replacements at once the last one stays, also after one has f
   const failing = t.rejects(replaceFile(path, 'lost', { temporary: join(path, 'missing', 'file') }))
   await Promise.all([failing, ...['x'.repeat(1_000_000), 'second', 'last'].map(text => replaceFile(path, text))])
   t.equal(readIfAny(path), 'last')
+})
+
+t.test('a removal undoes the replacements that began before it, and no later one', async t => {
+  const directory = t.testdir({ file: 'old', plain: 'old' })
+  const [path, plain] = [join(directory, 'file'), join(directory, 'plain')]
+  const replaced = replaceFile(path, 'new')
+  removeFile(path)
+  removeFile(plain)
+  replaceFileSync(plain, 'later')
+  t.equal(readIfAny(path), null)
+  await replaced
+  // This one fails, and only waits for its turn.
+  await t.rejects(replaceFile(path, '', { temporary: join(directory, 'missing', 'file') }))
+  t.same([readIfAny(path), readIfAny(plain)], [null, 'later'])
 })
 
 t.test('a missing file is null, and an unreadable one an error', async t => {

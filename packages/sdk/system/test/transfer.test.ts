@@ -38,13 +38,12 @@ t.test('a fetcher can end the search after a failure', async t => {
 })
 
 t.test('an intact file gets its final name when it is committed', async t => {
-  const directory = t.testdir({ 'a.part': 'content', 'b.part': 'content' })
+  const directory = t.testdir({ 'a.part': 'content' })
   const partial = new PartialFile(join(directory, 'a'))
   t.equal(partial.receivedBytes, 7)
   t.has(await partial.verify(hash('sha256', 'content')), { isIntact: true })
   await partial.commit({ durable: true })
-  new PartialFile(join(directory, 'b')).commitSync()
-  t.same(readdirSync(directory).sort(), ['a', 'b'])
+  t.same(readdirSync(directory), ['a'])
 })
 
 t.test('a file with another hash is deleted, so that the next attempt begins afresh', async t => {

@@ -409,7 +409,7 @@ export class Roles {
       checkedWrites: this.#checkedWrites,
       answer: this.#requests.answer,
       isNodeRemoved: () => this.#isNodeRemoved || control().tombstones.has(self.id) || isLeaving(control(), self.id),
-      begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
+      mayBegin: (role: Role, fence: Index, onReady: () => void) => this.#footprint.mayBegin(role, fence, onReady),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),
       main: this.#main,
       directory: this.#directory(role),

@@ -18,6 +18,7 @@ import {
   writeSync
 } from 'node:fs'
 import { join } from 'node:path'
+import { syncFile } from '@hivemind/system'
 import { fileSize, hashFile, PARTIAL_SUFFIX, PartialFile } from '@hivemind/system/transfer'
 
 export interface StoredArchive {
@@ -31,6 +32,8 @@ const ARCHIVE = new RegExp(`^([0-9a-f]{64})(?:\\.tgz|\\${PARTIAL_SUFFIX})$`)
 export class ArchiveStore {
   readonly #directory: string
   readonly #unpacking = new Map<string, Promise<string | null>>()
+  /** Archives whose bytes have all arrived. They take no more, and count as complete only once they are flushed. */
+  readonly #completing = new Map<string, { readonly bytes: number; readonly isIntact: Promise<boolean> }>()
 
   constructor(directory: string) {
     this.#directory = directory
@@ -58,7 +61,7 @@ export class ArchiveStore {
 
   /** Size of a complete archive; 0 without one. */
   bytesOf(sha256: string): number {
-    return fileSize(this.#archive(sha256))
+    return this.#completing.has(sha256) ? 0 : fileSize(this.#archive(sha256))
   }
 
   /** Whether a complete archive is here and has its hash. */
@@ -71,7 +74,7 @@ export class ArchiveStore {
 
   /** How much of an archive is here. */
   received(sha256: string): number {
-    return this.bytesOf(sha256) || this.#part(sha256).receivedBytes
+    return this.#completing.get(sha256)?.bytes ?? (this.bytesOf(sha256) || this.#part(sha256).receivedBytes)
   }
 
   /** Every archive of which something is here, complete or not. */
@@ -88,7 +91,8 @@ export class ArchiveStore {
 
   /** Add bytes that follow those already received; others are ignored. @returns how much is here now */
   append(sha256: string, from: number, bytes: Uint8Array): number {
-    if (this.bytesOf(sha256) > 0 || this.#part(sha256).receivedBytes !== from) return this.received(sha256)
+    const received = this.received(sha256)
+    if (received !== from || this.bytesOf(sha256) > 0 || this.#completing.has(sha256)) return received
     // Accounts that run roles may enter, and cannot list the names.
     mkdirSync(this.#directory, { recursive: true, mode: 0o711 })
     const file = openSync(this.#part(sha256).path, 'a', 0o600)
@@ -103,10 +107,19 @@ export class ArchiveStore {
   /** All bytes have arrived: check them and flush them to the disk. @returns false if they are wrong, and deleted */
   async complete(sha256: string): Promise<boolean> {
     if (this.bytesOf(sha256) > 0) return true
+    const { isIntact } = this.#completing.getOrInsertComputed(sha256, () => ({
+      bytes: this.received(sha256),
+      isIntact: this.#commit(sha256).finally(() => this.#completing.delete(sha256))
+    }))
+    return await isIntact
+  }
+
+  async #commit(sha256: string): Promise<boolean> {
     const part = this.#part(sha256)
-    const { isIntact } = await part.verify(sha256)
-    if (isIntact) part.commitSync()
-    return isIntact
+    if (!(await part.verify(sha256)).isIntact) return false
+    await syncFile(part.path)
+    await part.commit({ durable: true })
+    return true
   }
 
   read(sha256: string, from: number, length: number): Buffer {

@@ -22,6 +22,12 @@ interface Failure {
   readonly problem: string
 }
 
+interface Save {
+  readonly text: string
+  isDone: boolean
+  onDone: () => void
+}
+
 const directoryOf = (dataDirectory: string): string => join(dataDirectory, 'roles', '.worked')
 
 /** Whether a role must possibly clean up. */
@@ -36,12 +42,13 @@ export function hasRecords(dataDirectory: string): boolean {
 export class CleanupRecords {
   readonly #files: RecordDirectory
   readonly #worked = new Map<string, WorkedRole>()
+  readonly #saves = new Map<string, Save>()
   readonly #failures = new Map<string, Failure>()
   #resetAtMs = -Infinity
 
   constructor(dataDirectory: string) {
     const directory = directoryOf(dataDirectory)
-    this.#files = new RecordDirectory(directory, { durable: true })
+    this.#files = new RecordDirectory(directory)
     for (const name of this.#files.names()) {
       const worked = readWorked(join(directory, name))
       if (worked?.role.id === name) this.#worked.set(name, worked) // Skips temporary files.
@@ -71,17 +78,34 @@ export class CleanupRecords {
     return [...this.#failures.keys()]
   }
 
-  /** The role begins to work. */
-  record(worked: WorkedRole): void {
+  /**
+   * The role wants to begin its work. A flush can take seconds, so the role waits for it instead of the agent.
+   *
+   * @returns whether the record is on the disk; if not, `onDone` is called when it is
+   */
+  record(worked: WorkedRole, onDone: () => void): boolean {
     const { id } = worked.role
-    this.#files.write(id, worked)
+    const text = JSON.stringify(worked)
     this.#worked.set(id, worked)
     this.#failures.delete(id)
+    const begun = this.#saves.get(id)
+    if (begun?.text === text) {
+      begun.onDone = onDone
+      return begun.isDone
+    }
+    const save = { text, isDone: false, onDone }
+    this.#saves.set(id, save)
+    void this.#files.writeDurably(id, worked).then(() => {
+      save.isDone = true
+      save.onDone()
+    })
+    return false
   }
 
   /** The role has cleaned up. */
   forget(role: string): void {
     this.#worked.delete(role)
+    this.#saves.delete(role)
     this.#failures.delete(role)
     this.#files.remove(role)
   }

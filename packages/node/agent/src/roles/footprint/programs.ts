@@ -66,7 +66,7 @@ export class Programs {
   constructor(node: NodeServices, changed: () => void) {
     this.#node = node
     this.#changed = changed
-    this.#files = new RecordDirectory(homeOf(node.dataDirectory), { durable: false })
+    this.#files = new RecordDirectory(homeOf(node.dataDirectory))
     this.#timer = setInterval(() => {
       for (const { supervisor } of this.#programs.values()) supervisor.tick()
     }, TICK_MS).unref()

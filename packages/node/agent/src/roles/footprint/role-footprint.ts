@@ -105,9 +105,9 @@ export class RoleFootprint {
     this.#facts.publish(role, topic, facts)
   }
 
-  /** A process of a role that cleans up begins to work. */
-  begin(role: Role, fence: Index): void {
-    this.#cleanups.record({ role, fence })
+  /** A process of a role that cleans up wants to work. @returns false until `onReady` is called */
+  mayBegin(role: Role, fence: Index, onReady: () => void): boolean {
+    return this.#cleanups.record({ role, fence }, onReady)
   }
 
   offered(role: string): ReturnType<RoleFacts['offered']> {

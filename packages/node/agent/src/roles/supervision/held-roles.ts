@@ -28,7 +28,7 @@ export class HeldRoles {
 
   /** @param publish - publishes facts of this node */
   constructor(directory: string, publish: (facts: readonly Publication[]) => void) {
-    this.#files = new RecordDirectory(directory, { durable: false })
+    this.#files = new RecordDirectory(directory)
     this.#publish = publish
     for (const name of this.#files.names()) {
       const held = readHeld(join(directory, name))

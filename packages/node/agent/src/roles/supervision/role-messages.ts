@@ -34,8 +34,8 @@ export interface RoleSupervisorOptions
   readonly quietMs?: number | undefined
   /** Whether this node is leaving the cluster, or is out of it for good. */
   readonly isNodeRemoved?: () => boolean
-  /** Called before a process of a role that cleans up begins to work. */
-  readonly begins: (role: Role, fence: Index) => void
+  /** Whether a process of a role that cleans up may begin to work. If not, `onReady` says when to ask again. */
+  readonly mayBegin: (role: Role, fence: Index, onReady: () => void) => boolean
   /** Answer a request of the role process. Never rejects. */
   readonly answer: RoleRequests['answer']
   /** Replace all facts of this node on a topic: JSON values by key. */

@@ -436,8 +436,9 @@ export class RoleSupervisor {
     if (!this.#state.sendRows(process, this.#options.topics, this.#desired)) return
     if (!this.#state.wasTold(this.#desired)) this.#sleep.disturb()
     if (this.#state.isNew(this.#desired)) {
-      if (this.#phase !== 'working' && process.cleansUp)
-        this.#options.begins({ ...role, config: this.settings.used }, fence)
+      const asUsed = { ...role, config: this.settings.used }
+      const mustAsk = this.#phase !== 'working' && process.cleansUp
+      if (mustAsk && !this.#options.mayBegin(asUsed, fence, () => this.#reconcile())) return
       this.releasedFor = null
       this.#state.sendNow(process, this.#desired)
       this.#phase = 'working'
@@ -480,7 +481,7 @@ export class RoleSupervisor {
       case 'report': {
         const warning = this.#progress.receive(message)
         if (this.#progress.ready && this.#revision === this.#desired.role.revision)
-          this.settings.record(this.#desired.role)
+          void this.settings.record(this.#desired.role)
         return warning === null ? undefined : this.#warn(warning, 'stack' in message ? message.stack : undefined)
       }
       case 'revoked':

@@ -16,7 +16,7 @@ import {
   type ProcessLimits,
   processLimits
 } from '@hivemind/role/protocol'
-import { replaceFileSync } from '@hivemind/system'
+import { removeFile, replaceFile, replaceFileSync } from '@hivemind/system'
 
 type Settings = Pick<Role, 'revision' | 'config'>
 type Begin = FromAgent & { readonly type: 'begin' }
@@ -72,15 +72,15 @@ export class LastGoodSettings {
     return this.#problem
   }
 
-  /** The role is ready. */
-  record({ revision, config }: Settings): void {
+  /** The role is ready. Never rejects. */
+  async record({ revision, config }: Settings): Promise<void> {
     if (this.#problem !== '') return
     this.#refusals = 0
     if (this.#good?.revision === revision) return
     this.#good = { revision, config }
     try {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
-      replaceFileSync(this.#path, JSON.stringify(this.#good))
+      await replaceFile(this.#path, JSON.stringify(this.#good))
     } catch {
       /* On a full disk, they are kept until the agent restarts. */
     }
@@ -88,7 +88,7 @@ export class LastGoodSettings {
 
   forget(): void {
     this.#good = null
-    rmSync(this.#path, { force: true })
+    removeFile(this.#path)
   }
 }
 
@@ -140,7 +140,7 @@ export class RememberedLimits {
   #save(): void {
     try {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
-      replaceFileSync(this.#path, JSON.stringify(this.#limits))
+      replaceFileSync(this.#path, JSON.stringify(this.#limits), { durable: false }) // Losing them costs a restart.
     } catch {
       /* On a full disk, they are kept until the agent restarts. */
     }

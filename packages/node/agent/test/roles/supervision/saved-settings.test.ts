@@ -9,26 +9,26 @@ const GOOD = { revision: 2, config: { port: 80 } }
 const NEXT = { revision: 3, config: { port: 81 } }
 const UNUSABLE = { code: 'HIVE_ROLE_CONFIG', message: 'the port is taken' } as const
 
-function makeSettings(t: Test) {
+async function makeSettings(t: Test) {
   const path = join(t.testdir(), 'role', 'settings.json')
   const settings = new LastGoodSettings(path)
-  settings.record(GOOD)
+  await settings.record(GOOD)
   return { path, settings }
 }
 
 t.test('refused settings do not replace the good ones when the role is ready with those', async t => {
-  const { path, settings } = makeSettings(t)
+  const { path, settings } = await makeSettings(t)
   settings.begin(NEXT)
   settings.refuse(UNUSABLE)
-  settings.record(NEXT)
+  await settings.record(NEXT)
   t.strictSame([settings.used, settings.good, new LastGoodSettings(path).good], [GOOD.config, GOOD.config, GOOD.config])
   settings.begin(NEXT)
-  settings.record(NEXT)
+  await settings.record(NEXT)
   t.strictSame([settings.problem, new LastGoodSettings(path).good], ['', NEXT.config], 'a later process can use them')
 })
 
 t.test('only older settings that differ are a fallback, and each refusal doubles the wait', async t => {
-  const { settings } = makeSettings(t)
+  const { settings } = await makeSettings(t)
   t.equal(settings.begin({ ...NEXT, revision: 1 }).lastGood, undefined)
   t.equal(settings.begin({ ...GOOD, revision: 3 }).lastGood, undefined)
   t.strictSame(settings.begin(NEXT).lastGood, { config: GOOD.config, checkAgainMs: 10_000 })
@@ -37,7 +37,7 @@ t.test('only older settings that differ are a fallback, and each refusal doubles
 })
 
 t.test('forgotten or damaged settings count as missing', async t => {
-  const { path, settings } = makeSettings(t)
+  const { path, settings } = await makeSettings(t)
   settings.forget()
   t.strictSame([settings.good, new LastGoodSettings(path).good], [null, null])
   for (const text of ['{', '{"revision":1,"config":null}', '{"config":{}}']) {

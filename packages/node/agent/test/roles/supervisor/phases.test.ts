@@ -9,6 +9,20 @@ import { LONG_LEASE_MS, MANIFEST, settle, supervise } from './supervised-role.ts
 
 const ACTION = { task: 'T1', attempt: 1, action: 'fill', input: {} }
 
+t.test('a role that cleans up does not work before its record is on the disk', async t => {
+  const { child, state, records } = supervise(t)
+  let tellSaved = (): void => {}
+  records.areSaved = onReady => {
+    tellSaved = onReady
+    return false
+  }
+  await child().hello({ releaseMs: 1_000 })
+  t.strictSame(child().got('now'), [])
+  records.areSaved = () => true
+  tellSaved()
+  t.strictSame([state(), child().got('now').length], ['working', 1])
+})
+
 t.test('a role starts, works and becomes ready', async t => {
   const { supervisor, child, state, begun } = supervise(t)
   t.strictSame([state(), supervisor.canAct, child().got('now')], ['starting', false, []])

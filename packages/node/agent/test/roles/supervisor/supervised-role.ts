@@ -7,7 +7,9 @@
 
 import childProcess from 'node:child_process'
 import { EventEmitter } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Duplex, PassThrough } from 'node:stream'
 import { mock } from 'node:test'
@@ -15,6 +17,7 @@ import { index, nodeId, wallMs } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import { defineRole } from '@hivemind/role'
 import { bootMs, type FromAgent, type FromRole, PROTOCOL } from '@hivemind/role/protocol'
+import { replaceFile } from '@hivemind/system'
 import type { Test } from 'tap'
 import * as z from 'zod'
 import { NO_NAT } from '../../../src/addresses/nat-table.ts'
@@ -112,10 +115,16 @@ function replaceSystem(t: Test): readonly Child[] {
 
 /** Supervise the role `ledger`, which this node holds under the fence 7 unless `first` says otherwise. */
 export function supervise(t: Test, first: Partial<DesiredState> = {}, settings: Partial<Role> = {}) {
-  const directory = t.testdir()
+  const directory = mkdtempSync(join(tmpdir(), 'supervised-'))
+  const settingsFile = join(directory, 'settings')
+  t.teardown(async () => {
+    await replaceFile(settingsFile, '') // Waits for the writes of the supervisor, which the directory must outlast.
+    rmSync(directory, { recursive: true })
+  })
   const children = replaceSystem(t)
   const log = new MemoryLog(true)
   const begun: number[] = []
+  const records = { areSaved: (_onReady: () => void) => true }
   const published: unknown[] = []
   const node = {
     self: { id: nodeId('a'), name: 'a' },
@@ -137,12 +146,13 @@ export function supervise(t: Test, first: Partial<DesiredState> = {}, settings: 
     directory,
     quietMs: QUIET_MS,
     topics: () => new Map(),
-    settingsFile: join(directory, 'settings'),
+    settingsFile,
     limitsFile: join(directory, 'limits'),
     locate: () => directory,
     prepare: async () => ({ path: directory, account: null }),
-    begins: (_role, fence) => {
+    mayBegin: (_role, fence, onReady) => {
       begun.push(fence)
+      return records.areSaved(onReady)
     },
     publish: (_topic, facts) => {
       published.push(facts)
@@ -176,6 +186,7 @@ export function supervise(t: Test, first: Partial<DesiredState> = {}, settings: 
     child,
     log,
     begun,
+    records,
     published,
     update,
     state: () => supervisor.localStatus(true).state,
