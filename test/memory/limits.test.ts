@@ -22,6 +22,7 @@ import {
   enableBackups,
   execInside,
   holding,
+  LISTENING,
   offering,
   sharedGroupOf,
   shellService
@@ -43,7 +44,7 @@ const CAP_MIB = GUESTS_MIB - 2 * 256
 const shop = (web: object = {}): object => ({
   services: {
     db: shellService('sleep 3600', { mem_limit: '256m', volumes: ['data:/data'] }),
-    web: shellService('sleep 3600', { mem_limit: '256m', ...web })
+    web: shellService(`${LISTENING}sleep 3600`, { mem_limit: '256m', ...web })
   },
   volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
 })
@@ -82,6 +83,12 @@ t.test('an update whose second limit would take memory in use is refused, and pa
     stdout: /update_config.order: stop-first/
   })
   expectOk(await deployProject(site, 'shop', shop({ environment, deploy: { update_config: { order: 'stop-first' } } })))
+})
+
+t.test('a single worker stops first by itself, so its update needs no second limit', async t => {
+  const worker = (VERSION: number): object => shop({ ...shellService('sleep 3600'), environment: { VERSION } })
+  expectOk(await deployProject(site, 'shop', worker(3))) // It replaces a release with `stop-first`.
+  t.hasStrict(await deployProject(site, 'shop', worker(4)), { code: 0 })
 })
 
 t.test('a run keeps the limit of its service, and is killed first', async t => {

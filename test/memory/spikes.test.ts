@@ -8,7 +8,15 @@ import t from 'tap'
 import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
-import { deployProject, enableBackups, execInside, holding, offering, shellService } from '../rig/steps/small-server.ts'
+import {
+  deployProject,
+  enableBackups,
+  execInside,
+  holding,
+  LISTENING,
+  offering,
+  shellService
+} from '../rig/steps/small-server.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {
@@ -24,7 +32,7 @@ const GUESTS_MIB = { oneGigabyte: 328, twoGigabytes: 1_168 } as const
 const shop = (version: number, web: object = {}): object => ({
   services: {
     db: shellService(holding(20), { volumes: ['data:/data'] }),
-    web: shellService(holding(100), { environment: { VERSION: version }, ...web }),
+    web: shellService(LISTENING + holding(100), { environment: { VERSION: version }, ...web }),
     report: shellService('true', { 'x-hivemind': { schedule: '0 3 1 1 *' } })
   },
   volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }

@@ -20,6 +20,9 @@ export const shellService = (script: string, more: object = {}): object => ({
   ...more
 })
 
+/** Put this before a script. A single replica without a listening port would stop before its successor starts. */
+export const LISTENING = 'busybox nc -ll -p 8080 -e true & '
+
 /** The control group of the replicas that share memory. A container must be running. */
 export const sharedGroupOf = (site: Site): string =>
   sharedCgroupOf(/.*\/guests/.exec(containersOf(site)[0] ?? '')?.[0] ?? '')

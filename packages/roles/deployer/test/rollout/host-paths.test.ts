@@ -125,6 +125,8 @@ for (const [title, db, first = ''] of WORKERS) {
     await onB(db, model)
     await rollOut(model, { db: { ...db, ...version(2) } })
     t.strictSame([model.events[0]?.slice(0, first.length), model.client.app.serving], [first, 2])
+    const successor = model.view.resources.find(({ name }) => name === 'shop.db.2.1')?.definition['replica']
+    t.equal('stopsFirst' in Object(successor), first === STOPS_FIRST[0], 'it takes over the memory')
   })
 }
 

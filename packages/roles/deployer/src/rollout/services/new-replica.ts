@@ -40,6 +40,8 @@ export interface NewReplica {
   readonly cause?: Cause
   /** Whether it takes the place of a replica whose node was lost. */
   readonly isFailover?: boolean
+  /** Whether it replaces a single worker, which stops first. */
+  readonly replacesWorker?: boolean
   /** The run that the guest is for. Its release is the one that serves, even while another is on trial. */
   readonly run?: Pick<Run, 'number' | 'release' | 'attachHash'>
 }
@@ -66,7 +68,7 @@ const isReturning = (version: ServiceVersion, { isTrial, fallback, starting }: R
   (!isTrial || fallback.has(version.name)) && (stopsFirst(version) || starting.has(version.name))
 
 export function createReplica(version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
-  const { name, isStarted, reason, machine, hostname, cause, isFailover, run } = replica
+  const { name, isStarted, reason, machine, hostname, cause, isFailover, replacesWorker = false, run } = replica
   const hint = replica.hint ?? requiredNodes(version, rollout)[0]?.id
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
@@ -74,7 +76,7 @@ export function createReplica(version: ServiceVersion, replica: NewReplica, roll
   const diskGroup = diskGroupOf(rollout.name, spec, rollout.application)
   const isMeasured = supportsMeasuredMemory(rollout.snapshot.view)
   const expectedMiB = run ? undefined : expectedUseMiB(rollout.snapshot, rollout.name, version.name, revision)
-  const takesOver = !run && rollout.isChanged(version) && isStopFirstUpdate(version.name, rollout)
+  const takesOver = !run && rollout.isChanged(version) && (replacesWorker || isStopFirstUpdate(version.name, rollout))
   const isTransient = run !== undefined || spec.copy?.isTemporary === true
   const prepared = replicaDefinition({
     application: rollout.name,

@@ -13,6 +13,7 @@ import { candidateNodes, isIncurable } from './healing.ts'
 import { freeHostNames } from './host-names.ts'
 import { isPresumedGone, nodeLossCause } from './lifecycle.ts'
 import { createReplica, missingPrerequisite, type NewReplica } from './new-replica.ts'
+import { replacesLoneWorker } from './volumes.ts'
 
 /** A route lists the replicas of two revisions, and its definition has at most 16 KiB. */
 export const ROUTED_REPLICAS_MAX = 300
@@ -65,13 +66,14 @@ export function planReplicaSet(
   const replaced = [...unfit]
   const hostNames = freeHostNames(version, all, members, rollout)
   const homeNodes = freeHomeNodes(version, members, rollout)
+  const replacesWorker = replacesLoneWorker(version.name, all, rollout)
   const incurable = [...unfit.keys()].filter(replica => isIncurable(replica, version, rollout))
   const operations = (blockedBy === '' ? vacancies : []).map((machine, index) => {
     const hint = homeNodes.next().value ?? hintFor(replaced[index]?.[0], incurable, version, fit, rollout)
     const grounds = creationReason(rollout, machine, replaced[index])
     const name = names.next().value
     const hostname = hostNames.next().value
-    return createReplica(version, { name, hostname, isStarted, machine, hint, ...grounds }, rollout)
+    return createReplica(version, { name, hostname, isStarted, machine, hint, replacesWorker, ...grounds }, rollout)
   })
 
   const wanted = machines.length + rest

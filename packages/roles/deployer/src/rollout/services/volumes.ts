@@ -74,7 +74,7 @@ function holdsBorrowedMemory(replica: Replica, { application }: RolloutState): b
  * Whether the release on trial replaces a single worker that listens on no port. It serves no client that an overlap
  * would help, and as a scheduler it would do its work twice.
  */
-function replacesLoneWorker(name: string, own: readonly Replica[], rollout: RolloutState): boolean {
+export function replacesLoneWorker(name: string, own: readonly Replica[], rollout: RolloutState): boolean {
   const [target, fallback] = [rollout.target.get(name), rollout.fallback.get(name)]
   const isLone = (version: ServiceVersion | undefined): boolean =>
     version?.replicas === 1 &&
