@@ -15,7 +15,7 @@ const setup = `
 
 /**
  * Totals of past months can arrive again. So a total replaces the earlier one, a bill keeps its first price, an erased
- * bill stays away, and only the first complete total makes an invoice.
+ * bill stays away, and only the first complete total makes an invoice. A total of zero is a correction, and makes none.
  */
 const SAVE_TOTALS = `
   WITH totals AS (
@@ -26,7 +26,7 @@ const SAVE_TOTALS = `
     INSERT INTO bills (name, month, bytes, cents_per_gb) SELECT name, month, bytes, $2::integer FROM totals
     ON CONFLICT (name, month) DO UPDATE SET bytes = excluded.bytes RETURNING name, month, cents)
   INSERT INTO invoices SELECT name, month, cents, "lostProxies" FROM saved JOIN totals USING (name, month)
-  WHERE complete ON CONFLICT DO NOTHING`
+  WHERE complete AND bytes > 0 ON CONFLICT DO NOTHING`
 
 export const role = defineRole({
   name: 'ssh-billing',

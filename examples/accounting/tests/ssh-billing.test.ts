@@ -43,6 +43,7 @@ test('only the first complete total of a user and month makes an invoice, also w
   assert.deepEqual(await invoices(), [])
   for (const bytes of [2 * GB, 2 * GB, 3 * GB])
     cluster.append(SSH_USAGE, { totals: [{ ...january, bytes, complete: true, lostProxies: ['b'] }] })
+  cluster.append(SSH_USAGE, { totals: [{ ...january, user: 'eve', bytes: 0, complete: true, lostProxies: ['b'] }] })
   await cluster.deliver()
   assert.deepEqual(await invoices(), [{ name: 'ada', cents: 20, lost_proxies: ['b'] }])
 })
