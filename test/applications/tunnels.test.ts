@@ -188,7 +188,7 @@ t.test('a command and a forwarded connection end when their token is revoked', a
   const closed = once(socket, 'close')
   await site.run('access-token revoke ann')
   await Promise.all([closed, idle.awaitEnd()])
-  t.match(await idle.errors, /the connection to b has ended/)
+  t.match([await idle.errors, await idle.ended], [/the connection to b has ended/, [3, null]])
   connect(port.local, '127.0.0.1').on('error', () => {})
   await port.ended
   t.match(port.written(), /revoked or expired/)

@@ -48,7 +48,8 @@ export async function applyFile(
   words: readonly string[] = [],
   on = site.living.name
 ): Promise<Applied> {
-  const result = await site.node(on).try('apply --builder buildah --wait 3m -o json -f', file, ...words)
+  const wait = words.includes('--wait') ? [] : ['--wait', '3m']
+  const result = await site.node(on).try('apply --builder buildah -o json -f', file, ...wait, ...words)
   if (result.stdout === '') throw new Error(`apply: exit ${result.code}\n${result.stderr}`)
   return { ...result, rollout: (JSON.parse(result.stdout) as { item: Rollout }).item }
 }
