@@ -69,9 +69,13 @@ async function measure(scale: number, seconds: number): Promise<Result> {
     await site.join('c', 'a', ['--voter'])
     await meter.calibrate()
     for (const call of await allCalls(site, leader))
-      if (new RegExp(values.only).test(call.name)) costs.set(call.name, await meter.repeated(call, Number(values.runs)))
-    report('all calls')
+      if (new RegExp(values.only).test(call.name)) {
+        const cost = await meter.repeated(call, Number(values.runs))
+        costs.set(call.name, cost)
+        report(`${call.name}: ${cost.cpuMs.toFixed(0)} ms, longest block ${cost.blockMs.toFixed(0)} ms ${cost.error}`)
+      }
     const reading = seconds > 0 ? await readHeavily(leader, seconds) : null
+    if (reading !== null) report(`viewers: ${JSON.stringify(reading)}`)
     return { costs, reading, restoreSeconds: await restore(site) }
   } finally {
     await site.stopProcesses()
