@@ -6,7 +6,8 @@
  * Starts three voters; needs root, nginx and busybox. Lists the calls that miss a limit and the costliest others.
  * `--scale 1`, `--runs 3`, `--seconds 600` for the viewers, `--only REGEX`, `--all`, `--json`.
  */
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { enterOwnNetwork, expectOk, freePort, runSystem, Site } from '../../test/rig/index.ts'
 import { monitoredLaunch } from '../measure/clusters.ts'
@@ -20,6 +21,7 @@ const LIMITS = { blockMs: 100, ratio: 2, growingRatio: 12 } as const
 /** The background work of an agent makes smaller figures uncertain, so they count as this one. */
 const NOISE_MS = 10
 const COSTLIEST = 15
+const LOG_LINES = 60
 
 const { values } = parseArgs({
   options: {
@@ -51,6 +53,11 @@ async function restore(site: Site): Promise<number> {
   return (performance.now() - startMs) / 1_000
 }
 
+const lastLogLines = ({ nodes }: Site): string =>
+  [...nodes.values()]
+    .flatMap(({ dataDir }) => readFileSync(join(dataDir, 'agent.log'), 'utf8').split('\n').slice(-LOG_LINES))
+    .join('\n')
+
 async function measure(scale: number, seconds: number): Promise<Result> {
   await using site = new Site({ timeout: '10m' })
   const report = (text: string): void => console.error(`scale ${scale}: ${text}`)
@@ -64,8 +71,8 @@ async function measure(scale: number, seconds: number): Promise<Result> {
     const costs = new Map<string, Cost>()
     await meter.calibrate()
     // The log that a new node fetches is the answer.
-    const join = async () => await site.join('b', 'a', ['--voter']).then(() => ({ bytes: scale * 1e9, error: '' }))
-    costs.set('join, on the leader', await meter.once(join))
+    const joinB = async () => await site.join('b', 'a', ['--voter']).then(() => ({ bytes: scale * 1e9, error: '' }))
+    costs.set('join, on the leader', await meter.once(joinB))
     await site.join('c', 'a', ['--voter'])
     await meter.calibrate()
     for (const call of await allCalls(site, leader))
@@ -74,8 +81,8 @@ async function measure(scale: number, seconds: number): Promise<Result> {
         costs.set(call.name, cost)
         report(`${call.name}: ${cost.cpuMs.toFixed(0)} ms, longest block ${cost.blockMs.toFixed(0)} ms ${cost.error}`)
       }
-    const reading = seconds > 0 ? await readHeavily(leader, seconds) : null
-    if (reading !== null) report(`viewers: ${JSON.stringify(reading)}`)
+    const reading = seconds > 0 ? await readHeavily(leader, monitor, seconds) : null
+    if (reading !== null && reading.elections > 0) report(`after an election:\n${lastLogLines(site)}`)
     return { costs, reading, restoreSeconds: await restore(site) }
   } finally {
     await site.stopProcesses()
@@ -117,7 +124,7 @@ console.log(
           ? []
           : [
               `viewers: ${reading.answers} answers, ${reading.errors.length} errors, ${reading.elections} elections, ` +
-                `${reading.lostLeases} lost leases`
+                `${reading.lostLeases} lost leases; ${reading.longest}`
             ]),
         `limits: ${Object.values(LIMITS).join(', ')}; ${isMet ? 'met' : 'not met'}`,
         loadAverageText()

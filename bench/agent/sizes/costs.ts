@@ -17,6 +17,7 @@ export interface Cost extends Answer {
 const IDLE = { samples: 15, ms: 1_000 } as const
 /** A call that is cheaper is repeated, because one run would measure noise. */
 const REPEATED_BELOW_MS = 200
+const QUIET = { sampleMs: 100, cpuMsMax: 5, samplesMax: 100 } as const
 
 export class Meter {
   readonly #node: Node
@@ -32,8 +33,18 @@ export class Meter {
   async calibrate(): Promise<void> {
     this.#idleShare = 0
     const samples: Cost[] = []
-    while (samples.length < IDLE.samples) samples.push(await this.once(() => pause(IDLE.ms, { bytes: 0, error: '' })))
+    while (samples.length < IDLE.samples) samples.push(await this.#idle(IDLE.ms))
     this.#idleShare = Math.min(...samples.map(({ cpuMs }) => cpuMs)) / IDLE.ms
+  }
+
+  async #idle(ms: number): Promise<Cost> {
+    return await this.once(() => pause(ms, { bytes: 0, error: '' }))
+  }
+
+  /** Wait for the end of work that would be charged to the next call, such as a snapshot. */
+  async #settle(): Promise<void> {
+    for (let samples = 0; samples < QUIET.samplesMax; samples++)
+      if ((await this.#idle(QUIET.sampleMs)).cpuMs <= QUIET.cpuMsMax) return
   }
 
   async once(work: Call['run']): Promise<Cost> {
@@ -45,6 +56,7 @@ export class Meter {
 
   /** The median CPU time, and the worst block, which may be that of the first run. */
   async repeated({ run }: Call, runs: number): Promise<Cost> {
+    await this.#settle()
     const first = await this.once(run)
     const all = [first]
     while (all.length < runs && first.cpuMs < REPEATED_BELOW_MS) all.push(await this.once(run))

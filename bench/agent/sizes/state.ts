@@ -76,7 +76,9 @@ async function addResources(client: Client, { resources, tokens }: Counts): Prom
 async function addApplications(site: Site, count: number): Promise<void> {
   const busybox = { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') } as const
   await site.run('image import box', site.write('box.tar', dockerArchive({}, [[busybox]])))
-  for (const at of numbers(count)) await site.run('apply --yes -f', composeFile(site, `app-${at}`, 1))
+  await inBatches(count, 4, batch =>
+    Promise.all(batch.map(at => site.run('apply --yes -f', composeFile(site, `app-${at}`, 1))))
+  )
 }
 
 export async function fill(site: Site, counts: Counts, report: (step: string) => void): Promise<void> {
