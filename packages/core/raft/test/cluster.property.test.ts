@@ -9,6 +9,8 @@ import { recover } from './fixtures/recovery.ts'
 
 const RUNS = Number(process.env['RUNS'] ?? 60)
 const STEPS = 4_000
+/** A sole voter crashes before its new term is on the disk, and a former voter wins that term. */
+const SOLE_VOTER_CRASHES: [number, 3] = [1_480_795_695, 3]
 
 t.test('random faults cause no disagreement, and the cluster recovers from them', async t => {
   const total: Record<string, number> = {}
@@ -21,7 +23,7 @@ t.test('random faults cause no disagreement, and the cluster recovers from them'
       total['committed'] = (total['committed'] ?? 0) + cluster.committedLast
       total['terms'] = (total['terms'] ?? 0) + cluster.leaders.size
     }),
-    { numRuns: RUNS }
+    { numRuns: RUNS + 1, examples: [SOLE_VOTER_CRASHES] }
   )
   for (const what of [
     'committed',
