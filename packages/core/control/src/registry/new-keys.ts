@@ -26,11 +26,11 @@ export function checkSpelling(control: Control, entry: KnownEnvelope): ErrorDeta
 }
 
 /** The keys that a draft would take from the free ones. */
-export const newKeysOf = (control: Control, draft: Draft): string[] =>
+export const newKeysOf = (control: KeyTables, draft: Draft): string[] =>
   newKeys(control, draft as Fact).map(([key]) => key)
 
 /** Keys that an entry claims, except those that its resource holds already. */
-function newKeys(control: Control, { type, body }: Fact): readonly NewKey[] {
+function newKeys(control: KeyTables, { type, body }: Fact): readonly NewKey[] {
   switch (type) {
     case 'key-claimed':
       return [[body.key, '']]
@@ -46,7 +46,7 @@ function newKeys(control: Control, { type, body }: Fact): readonly NewKey[] {
 }
 
 function keysAfter(
-  control: Control,
+  control: KeyTables,
   body: Pick<Resource, 'id' | 'name' | 'definition' | 'keys'>,
   kind: string
 ): readonly NewKey[] {
