@@ -101,5 +101,7 @@ module.exports = function launch(entry, bundleName) {
   process.on('SIGUSR1', function () {})
   // The program reads its arguments as if Node had started it directly.
   process.argv[1] = script
+  // `hivemind-lite` is too small to gain from it.
+  if (entry === 'main') require('./compile-cache.js')()
   require(script)
 }
