@@ -32,12 +32,14 @@ function writeOutdated(): void {
   if (values.fix) for (const [path, text] of outdated()) writeFileSync(join(root, path), text)
 }
 
+function outputOf(program: string): string {
+  const path = fileURLToPath(new URL(`./docs/code/${program}`, import.meta.url))
+  return execFileSync(process.execPath, ['--conditions=hivemind-src', path], { encoding: 'utf8' })
+}
+
 writeOutdated()
-const rights = execFileSync(process.execPath, [
-  '--conditions=hivemind-src',
-  fileURLToPath(new URL('./docs/code/permission-table.ts', import.meta.url))
-])
-catalogue.set('packages/sdk/catalogue/src/generated/command-rights.ts', String(rights))
+catalogue.set('packages/sdk/catalogue/src/generated/command-rights.ts', outputOf('permission-table.ts'))
+catalogue.set('packages/node/cli/src/generated/summaries.ts', outputOf('summary-table.ts'))
 writeOutdated()
 if (values.fix) {
   for (const [path, made] of await generatedPages(await readDocuments(root), roles)) {

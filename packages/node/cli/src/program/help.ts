@@ -10,9 +10,10 @@ import {
   usageError,
   usageOf
 } from '@hivemind/command'
+import { SUMMARIES } from '../generated/summaries.ts'
 import { allTeamCommands, type Location } from '../role-commands/team-commands.ts'
 import { columns, optionRows, WIDTH, wrap } from '../terminal/help-layout.ts'
-import { aboutWord, commandsUnder, firstWordOf, isListed, loadAll, successorOf } from './catalogue.ts'
+import { aboutWord, firstWordOf, isListed, loadAll, successorOf } from './catalogue.ts'
 import { type Found, findCommand } from './lookup.ts'
 import { SECTIONS, SUPERSEDED } from './menu.ts'
 
@@ -109,7 +110,7 @@ function groupHelp(word: string, commands: readonly AnyCommand[]): string {
 export async function helpFor(found: Found, io: CommandIo, location: Location | null): Promise<string> {
   if (found.type === 'command') return commandHelp(found.command)
   if (found.type === 'group') return groupHelp(found.name, found.commands.filter(isListed))
-  return await overview(location === null ? [] : await allTeamCommands(location, io))
+  return overview(location === null ? [] : await allTeamCommands(location, io))
 }
 
 const USAGE = 'hivemind <command> [options]'
@@ -118,21 +119,16 @@ const TEAM_TITLE = 'Commands of your own roles'
 const WORD_WIDTH = 8
 
 /** Help of the program, on one screen. */
-async function overview(ofTeam: readonly AnyCommand[]): Promise<string> {
+function overview(ofTeam: readonly AnyCommand[]): string {
   const row = (word: string, text: string): readonly [string, string] => [word.padEnd(WORD_WIDTH), text]
-  const sections = await Promise.all(
-    SECTIONS.map(async ({ title, main, more }) =>
-      section(title, [
-        ...(await Promise.all(main.map(async word => row(word, aboutWord(word, await commandsUnder(word)))))),
-        row('', `Also: ${more.join(', ')}`)
-      ])
-    )
+  const sections = SECTIONS.flatMap(({ title, main, more }) =>
+    section(title, [...main.map(word => row(word, SUMMARIES[word] ?? '')), row('', `Also: ${more.join(', ')}`)])
   )
   const teamWords = [...new Set(ofTeam.map(({ name }) => firstWordOf(name)))]
   return [
     USAGE,
     '',
-    ...sections.flat(),
+    ...sections,
     ...(teamWords.length === 0 ? [] : wrap(`${TEAM_TITLE}: ${teamWords.join(', ')}`, WIDTH)),
     '',
     '"hivemind app" lists the commands in a group, and "hivemind app logs --help" explains one.',
