@@ -1,8 +1,8 @@
 /**
  * Runs the same load on several clusters in turn, and returns the median of the runs.
  *
- * Each cluster has its own client process, which talks to the leader. If any operation fails, the comparison throws
- * instead of reporting figures.
+ * Each cluster has its own client process, which talks to the leader unless the load names a follower. If any operation
+ * fails, the comparison throws instead of reporting figures.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -91,6 +91,8 @@ export async function compare(clusters: readonly Cluster[], options: ComparisonO
 async function measure(cluster: Cluster, client: ClientProcess, request: Omit<LoadRequest, 'member'>): Promise<Run> {
   const leader = await cluster.waitForLeader()
   const members = cluster.targets.map(({ name }) => ({ name, pid: cluster.pid(name) }))
+  const follower = members.find(({ name }) => name !== leader)?.name ?? leader
+  const entrance = request.load.throughFollower ? follower : leader
   await eventLoopDelays(cluster)
   const before = members.map(({ pid }) => cpuMs(pid))
   const startedAt = performance.now()
@@ -101,7 +103,7 @@ async function measure(cluster: Cluster, client: ClientProcess, request: Omit<Lo
     p50Ms,
     p99Ms,
     cpuMs: clientCpuMs
-  } = await client.run({ ...request, member: cluster.addressOf(leader) })
+  } = await client.run({ ...request, member: cluster.addressOf(entrance) })
   const totalMs = performance.now() - startedAt
   const usage = members.map(({ name, pid }, at) => ({
     isLeader: name === leader,

@@ -12,6 +12,8 @@ export interface Load {
   readonly protocol: 'native' | 'http'
   /** Operations in each request. */
   readonly batch: number
+  /** Whether the clients talk to a follower, which passes their writes on, instead of the leader. */
+  readonly throughFollower?: true
 }
 
 const ONE_CLIENT = { clients: 1, protocol: 'native', batch: 1 } as const
@@ -26,6 +28,7 @@ const NAMED: readonly Load[] = [
     clients: 64,
     protocol: 'http'
   },
+  { ...ONE_CLIENT, name: 'follower', text: '64 in flight through a follower', inFlight: 64, throughFollower: true },
   { ...ONE_CLIENT, name: 'batch', text: 'one client, batches or transactions of 100', inFlight: 1, batch: 100 }
 ]
 
