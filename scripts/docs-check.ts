@@ -33,13 +33,13 @@ function writeOutdated(): void {
 }
 
 function outputOf(program: string): string {
-  const path = fileURLToPath(new URL(`./docs/code/${program}`, import.meta.url))
+  const path = fileURLToPath(new URL(program, import.meta.url))
   return execFileSync(process.execPath, ['--conditions=hivemind-src', path], { encoding: 'utf8' })
 }
 
 writeOutdated()
-catalogue.set('packages/sdk/catalogue/src/generated/command-rights.ts', outputOf('permission-table.ts'))
-catalogue.set('packages/node/cli/src/generated/summaries.ts', outputOf('summary-table.ts'))
+catalogue.set('packages/sdk/catalogue/src/generated/command-rights.ts', outputOf('./docs/code/permission-table.ts'))
+catalogue.set('packages/node/cli/src/generated/summaries.ts', outputOf('./docs/code/summary-table.ts'))
 writeOutdated()
 if (values.fix) {
   for (const [path, made] of await generatedPages(await readDocuments(root), roles)) {
